@@ -17,9 +17,9 @@ PAGES = {
 }
 PREPARE = """
 from registry.demo.traffic import load_past_traffic
-from registry.services.monitoring.promises import summaries
+from registry.services.monitoring.promises import storing
 load_past_traffic()
-summaries.refresh()
+storing.refresh()
 """
 MEASURE = """
 import logging, sys

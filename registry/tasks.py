@@ -42,7 +42,7 @@ from registry.services.monitoring import (
 from registry.services.monitoring.alerting import alertmanager_reading, rule_reading
 from registry.services.monitoring.disruptions import announcing
 from registry.services.monitoring.observations import comparing, past, reading
-from registry.services.monitoring.promises import summaries
+from registry.services.monitoring.promises import storing
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
 from registry.services.review import reminders
@@ -235,7 +235,7 @@ announce_disruptions = define("announce_disruptions", announcing.announce)
 announce_tasks = define("announce_tasks", announcing.announce, review_dates.announce, inbox_announcing.announce)
 survey = define("survey", surveys.run)
 take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
-check_promises = define("check_promises", summaries.refresh)
+check_promises = define("check_promises", storing.refresh)
 sample_health = define("sample_health", sampling.sample)
 continue_searches = define("continue_searches", content_search.continue_searches)
 continue_change_sets = define("continue_change_sets", runs.continue_all)

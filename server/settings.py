@@ -357,7 +357,7 @@ CELERY_BEAT_SCHEDULE = {
     "prune the results of test scenarios": schedule_every(60.0 * 60, "prune_scenario_results"),
     "prune alerts": schedule_every(60.0 * 60, "prune_alerts"),
     "read loaded rules, routes and alerts": schedule_every(30.0, "read_alerting"),
-    "check what is signed against what runs": schedule_every(60.0, "check_promises"),
+    "check what is signed against what runs": schedule_every(20.0, "check_promises"),
     "compare designs with telemetry": schedule_every(60.0, "observe"),
     "read the last week of new telemetry servers": schedule_every(20.0, "read_past_telemetry"),
     "ask brokers about designed topics": schedule_every(60.0, "read_topic_settings"),

@@ -67,7 +67,7 @@ def landscape(request: PageRequest) -> HttpResponse:
         context |= _summarize(view, filters, get_user(request))
     elif places:
         context |= _draw(view, statuses)
-        broken = [link for link in links if (status := statuses[link.key]) and status.level == "bad"]
+        broken = [link for link in links if (status := statuses[link.key]) and status.is_outage]
         context["failing"] = sorted({places[link.needed_end].title for link in broken})
     if system:
         context |= appearances.describe_doubts(system, filters)

@@ -1,7 +1,7 @@
 """The live state of the map's lines."""
 
 from console.catalog.dependencies import Dependency, list_dependencies
-from console.catalog.states import States
+from console.catalog.states import NOT_MEASURED, States
 from registry.formats.exporters.landscape import Graph, LineStatus, Link
 
 
@@ -10,8 +10,8 @@ def summarize(graph: Graph, links: list[Link], states: States) -> dict[str, Line
     by_agreement: dict[int, list[Dependency]] = {}
     statuses: dict[str, LineStatus | None] = {}
     for link in links:
+        statuses[link.key] = None
         if not link.is_in_force:
-            statuses[link.key] = None
             continue
         dependencies = []
         for agreement in link.versions:
@@ -19,8 +19,11 @@ def summarize(graph: Graph, links: list[Link], states: States) -> dict[str, Line
                 by_agreement[id(agreement)] = list_dependencies(agreement)
             dependencies += _list_on_line(graph, link, by_agreement[id(agreement)])
         state = states.decide(dependencies)
+        if state == NOT_MEASURED:
+            statuses[link.key] = LineStatus(state.level, "")
+            continue
         text = f"✓ {_abbreviate(state.calls_per_minute)} a minute" if state.level == "good" else state.text
-        statuses[link.key] = LineStatus(state.level, text)
+        statuses[link.key] = LineStatus(state.level, text, state.is_outage)
     return statuses
 
 

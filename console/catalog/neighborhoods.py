@@ -110,8 +110,10 @@ class Neighborhood:
         state = self.states.decide(self.dependencies)
         received = self.states.decide(self.provided)
         load = received.calls_per_minute if self.is_complete else 0
+        if state.is_outage:
+            return State("bad", "Calls to it fail" if received.is_outage else "Its own calls fail", load)
         if state.level == "bad":
-            return State("bad", "Calls to it fail" if received.level == "bad" else "Its own calls fail", load)
+            return State("bad", state.text, load)
         if state.level == "warn":
             return State("warn", "Needs attention", load)
         return State(state.level, state.text, load) if self.is_complete else None

@@ -8,13 +8,14 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.catalog.dependencies import Dependency
-from console.integration import status
 from registry.design.quantities.plurals import join_words
 from registry.document.icons import render_icon
 from registry.formats.exporters.landscape import Agreement
 from registry.models import Integration
-from registry.models.monitoring.health import Health, select_health
 from registry.services.monitoring import outages
+from registry.services.monitoring.promises.condition import Condition
+from registry.services.monitoring.promises.promise import Kind
+from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
 from registry.telemetry.current import Reading
 
 ICONS = {"bad": "error", "warn": "warning", "good": "done", "unknown": "dashed", "planned": "outline"}
@@ -27,6 +28,7 @@ class State:
     text: str
     calls_per_minute: int = 0
     """0 if no calls were measured."""
+    is_outage: bool = False
 
     @property
     def rank(self) -> tuple[int, int]:
@@ -51,11 +53,9 @@ class States:
     def __init__(self, agreements: Iterable[Agreement], environment: str = "") -> None:
         self.environment = environment
         slugs = {agreement.slug for agreement in agreements if agreement.environments}
-        integrations: Any = Integration.objects.filter(slug__in=slugs).order_by().with_override()
-        integrations = integrations.annotate(**select_health(environment))
-        rows = integrations.values_list("slug", "overridden", "health", "firing_alerts", named=True)
-        self.rows = {row.slug: row for row in rows}
-        self.health = {slug: Health.parse(row.health) for slug, row in self.rows.items()}
+        integrations: Any = Integration.objects.filter(slug__in=slugs).order_by()
+        rows = integrations.annotate(**select_situation(environment)).values_list(*FIELDS, named=True)
+        self.situations = {row.slug: Situation(row) for row in rows}
 
     def decide(self, dependencies: Sequence[Dependency]) -> State:
         """Return the worst state of these dependencies. They only count as working if all of them are measured."""
@@ -68,25 +68,26 @@ class States:
             for dependency in live:
                 names |= {environment.id: environment.name for environment in dependency.agreement.environments}
             return State("unknown", f"Only in {join_words(names.values())}")
-        problems = []
+        conditions = []
         rates = {}
         is_complete = True
         for dependency in watched:
             slug = dependency.agreement.slug
             readings = self._list_readings(dependency)
-            may_be_queued = dependency.is_message or not dependency.agreement.topics
-            dead_letters = self.health[slug].dead_letters if may_be_queued else 0
-            if problem := status.find_problem(self.rows[slug], Health(readings, dead_letters)):
-                problems.append(problem)
+            conditions += self._list_conditions(dependency)
             if not readings or not all(reading.is_known for reading in readings):
                 is_complete = False
             for reading in readings:
                 if reading.is_known:
                     rates[reading.environment_id, reading.pair or (slug, reading.contract)] = reading.calls_per_minute
         load = sum(max(round(rate), 1) for rate in rates.values() if rate)
-        if problems:
-            worst = min(problems, key=lambda problem: status.TONES.index(problem.tone))
-            return State("bad" if worst.tone == "outage" else "warn", worst.text, load)
+        if problems := [condition for condition in conditions if condition.is_problem]:
+            worst = min(problems, key=lambda problem: (problem.level, not problem.is_outage))
+            return State("bad" if worst.is_broken else "warn", worst.label, load, worst.is_outage)
+        if load and any(self.situations[dependency.agreement.slug].overdue_ids for dependency in watched):
+            return State("unknown", "Not checked", load)
+        if load and any(condition.kind == Kind.GRAPHQL_ERRORS for condition in conditions):
+            return State("unknown", "No HTTP errors", load)
         if load:
             return State("good", "Works" if is_complete else "Works where measured", load)
         return State("unknown", "No calls") if is_complete else NOT_MEASURED
@@ -103,10 +104,21 @@ class States:
     def _is_watched(self, agreement: Agreement) -> bool:
         return bool(self.environment) or any(environment.is_production for environment in agreement.environments)
 
+    def _list_conditions(self, dependency: Dependency) -> list[Condition]:
+        served_in = {None, *(environment.id for environment in dependency.agreement.environments)}
+        subjects = {"", dependency.name, *dependency.measured_contracts}
+        may_be_queued = dependency.is_message or not dependency.agreement.topics
+        conditions = []
+        for condition in self.situations[dependency.agreement.slug].conditions:
+            fits_kind = may_be_queued or condition.kind not in (Kind.DEAD_LETTER_QUEUE, Kind.PROGRESS)
+            if fits_kind and condition.subject in subjects and condition.environment_id in served_in:
+                conditions.append(condition)
+        return conditions
+
     def _list_readings(self, dependency: Dependency) -> list[Reading]:
         served_in = {environment.id for environment in dependency.agreement.environments}
         contracts = dependency.measured_contracts
-        readings = self.health[dependency.agreement.slug].readings
+        readings = self.situations[dependency.agreement.slug].readings
         return [
             reading for reading in readings if reading.contract in contracts and reading.environment_id in served_in
         ]

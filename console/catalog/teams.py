@@ -10,10 +10,11 @@ from console.catalog import neighborhoods
 from console.current_user import get_user
 from console.lists import list_pages
 from console.lists.listings import TEAMS, ListQuery
-from console.problems import promises
+from console.problems.board import Board
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import (
+    Environment,
     IndexedParty,
     Integration,
     Membership,
@@ -28,7 +29,7 @@ from registry.models.landscape import MapFilters
 from registry.support.shortening import shorten
 
 MAX_COUNT = 1_000
-MAX_GAPS = 5
+MAX_PROBLEMS = 5
 MAX_REVIEWS = 100
 
 
@@ -52,11 +53,9 @@ def team(request: PageRequest, slug: str) -> HttpResponse:
     system_slugs = {system.slug for system in catalog_team.systems.all()} if catalog_team else set()
     if catalog_team is None and not Integration.objects.listing(team=slug).exists():
         get_object_or_404(Team, slug=slug)
-    own_ids = IndexedParty.objects.live().filter(team_slug=slug).values("revision__integration")
-    summaries = promises.select_summaries().filter(integration__in=own_ids)
-    gaps = shorten(promises.select_gaps(summaries), MAX_GAPS, "gaps")
+    board = Board(list(Environment.objects.all()), [slug], only_own=True)
     context = {
-        "gap_rows": [*promises.describe_gaps(gaps), *promises.describe_missing_connections(summaries)],
+        "problem_rows": shorten(board.rows[True], MAX_PROBLEMS, "problems"),
         "slug": slug,
         "team": catalog_team,
         "around": neighborhoods.load_for_team(slug, system_slugs, MapFilters()),

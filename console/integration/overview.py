@@ -1,13 +1,10 @@
 """The first page of an integration: what it is for, how it is doing, what needs attention, and who to call."""
 
-from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlencode
 
 from django.http import HttpResponse
 from django.shortcuts import render
-from django.urls import reverse
 from django.utils import timezone
 from django.utils.safestring import mark_safe
 from django_htmx.http import HttpResponseClientRefresh
@@ -16,39 +13,29 @@ from console.charts import call_durations, history_charts
 from console.current_user import get_user
 from console.document import page as document
 from console.document.signed_words import list_signed_words
-from console.integration import subject
+from console.integration import status, subject
 from console.integration.deliveries import describe_deliveries
 from console.monitoring import monitoring
 from console.requests import PageRequest
-from console.templatetags.formatting import describe_alert_state
 from registry.delivery.overrides import apply_patch, narrow_to_environment
-from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.document.pickers import load_names
 from registry.formats.exporters.topology import LiveState, render_topology_svg
-from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Person, Revision
+from registry.models import Environment, Integration, Observation, Revision
 from registry.models.contacts import Contact, list_contacts, list_further_contacts
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
-from registry.services.monitoring import paging, waiting_letters
+from registry.services.monitoring import paging
 from registry.services.monitoring.promises.evidence import Evidence, load_evidence
-from registry.services.monitoring.promises.listing import fold, list_visible
-from registry.services.monitoring.promises.promise import State
+from registry.services.monitoring.promises.listing import fold, list_conditions, list_visible
+from registry.services.monitoring.promises.promise import Promise, State
+from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
 from registry.services.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
 
-MAX_ALERTS = 5
+MAX_PROBLEMS = 10
 MAX_OBSERVATIONS = 200
-
-
-@dataclass(frozen=True, slots=True)
-class Concern:
-    """Something that needs attention, with the page that has the details."""
-
-    level: str
-    text: str
-    url: str
 
 
 def overview(request: PageRequest, slug: str) -> HttpResponse:
@@ -68,8 +55,11 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
     readings = subject.get_health(integration).readings
+    row: Any = integration
     if environment and not environment.is_production:
-        readings += Health.load(integration, environment).readings
+        rows: Any = Integration.objects.filter(pk=integration.pk).annotate(**select_situation(environment.slug))
+        row = rows.values_list(*FIELDS, named=True).get()
+        readings += Health.parse(row.health).readings
     health = Health([reading for reading in readings if environment and reading.environment_id == environment.pk])
     evidence = load_evidence([integration], environment).get(integration.pk) if environment else None
     approved_record = narrow_to_environment(evidence.record, evidence.environment.slug) if evidence else record
@@ -78,17 +68,18 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     )
     if is_update and request.GET["charts"] != charts.get("chart_names", ""):
         return HttpResponseClientRefresh()
-    has_sources = vars(integration)["has_sources"]
-    letter_counts = waiting_letters.count_by_source(integration, environment) if environment and has_sources else {}
+    promises = list_visible(evidence, by) if evidence else []
+    fresh = {evidence.environment.pk: list_conditions(evidence, promises)} if evidence else {}
+    situation = Situation(row, fresh)
+    queues = [queue for queue in situation.facts["queues"] if environment and queue["environment_id"] == environment.pk]
     live_record = _apply_override(approved_record, evidence)
     live_state = LiveState(
         {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},
-        {source.place: count for source, count in letter_counts.items()},
+        {queue["place"]: queue["waiting"] for queue in queues if queue["waiting"] is not None},
         {reading.contract: reading.label for reading in health.readings if reading.is_broken},
         stopped_retries=_list_retrying(approved_record) - _list_retrying(live_record),
         paging_doubt=_explain_paging(integration, environment, evidence),
     )
-    concerns = [*_list_operating_concerns(integration, environment, readings, letter_counts)] if environment else []
     system_names, team_names, _ = load_names(live_record)
     contacts = _list_live_contacts(integration, environment, revision)
     topology = render_topology_svg(_name_todays_teams(live_record, contacts), live_state, system_names, team_names)
@@ -99,16 +90,6 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     )
     if request.GET.get("show") == "observed" or not integration.in_force or lacks_timeout:
         observations |= _describe_traffic(integration, environment)
-    if count := len(observations["differences"]):
-        concerns.append(
-            Concern("warn", f"{format_count(count, 'difference')} from the design", "?show=observed#observed")
-        )
-    promises = _describe_promises(evidence, by) if evidence else {}
-    stuck_concerns = [
-        Concern("warn", f"Not met: “{promise.sentence}”. {promise.evidence}", "#promises")
-        for promise in promises.get("promises", ())
-        if promise.is_stuck
-    ]
     context = subject.build_head_context(integration, by=by, tab="overview") | {
         "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, by=by),
         "record": live_record,
@@ -118,7 +99,9 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         "environments": environments,
         # The exporter escapes its text.
         "topology": mark_safe(topology),  # noqa: S308
-        "concerns": [*stuck_concerns, *concerns, *_list_design_concerns(integration)],
+        "is_confirmation_overdue": integration.review_due_on and integration.review_due_on < timezone.now().date(),
+        "consumption": evidence.consumption if evidence else [],
+        "served_version": evidence.release.revision.version if evidence else "",
         "has_reports": bool(
             readings
             or approved_record.has_only_files
@@ -129,10 +112,14 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         **charts,
         **observations,
         **checks,
-        **promises,
     }
+    if row is integration:
+        context["integration_status"] = status.decide(integration, situation)
     if environment:
         query = {"environment": environment.slug, "period": charts["period"], "charts": charts["chart_names"]}
+        if shows_all := request.GET.get("show") == "promises":
+            query["show"] = "promises"
+        context |= _describe_promises(promises, situation, environment, shows_all=shows_all)
         context |= {"banner_query": urlencode(query), "renewed_parts": _list_renewed_parts(charts["charts"])}
     return render(request, "console/overview.html", context)
 
@@ -153,9 +140,7 @@ def _name_todays_teams(record: DesignRecord, contacts: list[Contact]) -> DesignR
 
 def _list_renewed_parts(charts: list[history_charts.Chart]) -> str:
     headings = [f"#chart-heading-{number}" for number in range(len(charts))]
-    return ",".join(
-        ("", "#topology:innerHTML", "#concerns", "#reading-period", "#promise-list", "#messages", *headings)
-    )
+    return ",".join(("", "#topology:innerHTML", "#reading-period", "#promise-list", "#messages", *headings))
 
 
 def _apply_override(record: DesignRecord, evidence: Evidence | None) -> DesignRecord:
@@ -170,15 +155,24 @@ def _explain_paging(integration: Integration, environment: Environment | None, e
     return paging.explain_doubt(evidence.alerts if evidence else paging.load_states(integration, environment))
 
 
-def _describe_promises(evidence: Evidence, by: Person) -> dict[str, Any]:
-    lines = fold(list_visible(evidence, by))
-    own_lines = [line for line in lines if not line.is_installation_wide]
+def _describe_promises(
+    promises: list[Promise], situation: Situation, environment: Environment, *, shows_all: bool
+) -> dict[str, Any]:
+    problems = [problem for problem in situation.problems if problem.environment_id in (None, environment.pk)]
+    others = [promise for promise in promises if not promise.is_problem and not promise.is_installation_wide]
+    lines = fold(promise for promise in others if shows_all or not promise.is_told_elsewhere)
+    shared_gaps = list({promise.evidence: promise for promise in promises if promise.is_installation_wide}.values())
+    has_evidence = problems or situation.readings or any(promise.observed_at for promise in others)
+    if promises and not has_evidence and not shows_all:
+        steps = {line.step.label: line.step for line in (*lines, *shared_gaps)}
+        return {"first_steps": list(steps.values())}
+    met_lines = [line for line in lines if line.state == State.HOLDS] if problems and not shows_all else []
     return {
-        "promises": own_lines,
-        "shared_gaps": list({line.evidence: line for line in lines if line.is_installation_wide}.values()),
-        "gap_count": sum(line.state != State.HOLDS for line in own_lines),
-        "consumption": evidence.consumption,
-        "served_version": evidence.release.revision.version,
+        "problems": shorten([problem for problem in problems if not problem.is_outage], MAX_PROBLEMS, "problems"),
+        "promises": [line for line in lines if line not in met_lines],
+        "met_count": len(met_lines),
+        "shared_gaps": shared_gaps,
+        "has_promises": bool(promises),
     }
 
 
@@ -222,45 +216,3 @@ def _describe_traffic(integration: Integration, environment: Environment | None)
         for picture in pictures
     ]
     return {"measured_contracts": measured, "has_telemetry": bool(traffic.measurements)}
-
-
-def _list_operating_concerns(
-    integration: Integration,
-    environment: Environment,
-    readings: list[Reading],
-    letter_counts: dict[DeadLetterSource, int],
-) -> Iterator[Concern]:
-    live_url = reverse("live", args=[integration.slug], query={"environment": environment.slug})
-    alerts = Alert.objects.firing().filter(integration=integration)
-    for alert in shorten(alerts.select_related("environment"), MAX_ALERTS, "alerts"):
-        if not alert.is_explained_by(readings):
-            place = f" in {alert.environment.name}" if alert.environment else ""
-            text = f"Alert{place}: {alert.summary or alert.name}. {describe_alert_state(alert)}"
-            yield Concern("warn", text, reverse("integration-alerts", args=[integration.slug]))
-    for reading in readings:
-        if reading.is_broken or reading.environment_id != environment.pk:
-            continue
-        if reading.is_failing:
-            ending = ". They work again." if reading.has_recovered else ""
-            yield Concern("warn", f"{reading.contract}: {reading.sentence}{ending}", "#health")
-        elif not reading.is_known:
-            yield Concern("note", f"{reading.contract}: {reading.reason}", "#health")
-    if vars(integration)["overridden"]:
-        yield Concern("warn", "An override replaces the approved settings", live_url)
-    for source, count in letter_counts.items():
-        if count:
-            text = f"{format_count(count, 'dead letter')} in {source.place}"
-            yield Concern("warn", text, reverse("source", args=[source.pk]))
-
-
-def _list_design_concerns(integration: Integration) -> Iterator[Concern]:
-    current = integration.current
-    due_on = integration.review_due_on
-    if due_on and due_on < timezone.now().date():
-        text = f"The design was due to be confirmed by {due_on:%d %B %Y}"
-        yield Concern("warn", text, reverse("confirm", args=[integration.slug]))
-    if current and current.state == Revision.State.IN_REVIEW:
-        yield Concern("note", f"{current.version} waits for signatures", reverse("review", args=[integration.slug]))
-    elif current and current.state == Revision.State.DRAFT:
-        errors = f" with {format_count(integration.errors, 'error')}" if integration.errors else ""
-        yield Concern("note", f"{current.version} is a draft{errors}", reverse("design", args=[integration.slug]))

@@ -5,21 +5,26 @@ from typing import Any, Literal
 
 from django.db.models import F, OuterRef
 from django.urls import reverse
-from django.utils import timezone
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.quantities.plurals import join_words
 from registry.document.icons import render_icon
 from registry.models import Integration, LivePeriod, Revision
-from registry.models.monitoring.health import Health, select_health
+from registry.models.monitoring.conditions import Level
 from registry.models.sql import ExistsForRow
+from registry.services.monitoring.promises.situation import Situation, select_situation
 
-FIELDS = ("state", "in_force_id", "current_state", "overridden", "health", "firing_alerts", "is_live")
+FIELDS = ("state", "in_force_id", "current_state", "health", "facts", "is_live")
 """What `decide` reads of a row."""
 Tone = Literal["outage", "warn", "note", "quiet"]
 TONES: tuple[Tone, ...] = ("outage", "warn", "note", "quiet")
 """The most urgent first."""
+LOOKS: dict[int, tuple[Tone, str]] = {
+    Level.BROKEN: ("outage", "error"),
+    Level.ATTENTION: ("warn", "warning"),
+    Level.NOT_KNOWN: ("warn", "dashed"),
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +34,7 @@ class Status:
     tone: Tone
     icon: str
     text: str
+    is_in_header: bool = False
 
     def render(self) -> SafeString:
         return format_html('<span class="badge is-{}">{}{}</span>', self.tone, render_icon(self.icon), self.text)
@@ -37,30 +43,19 @@ class Status:
 def annotate(integrations: Any, environment: str = "") -> Any:
     """Add what the status depends on to a query for integrations. By default, the status is that of production."""
     is_live = ExistsForRow(LivePeriod.objects.now().filter(integration=OuterRef("pk")))
-    return integrations.with_override().annotate(
-        is_live=is_live, current_state=F("current__state"), **select_health(environment)
-    )
+    return integrations.annotate(is_live=is_live, current_state=F("current__state"), **select_situation(environment))
 
 
-def decide(row: Any) -> Status:
+def decide(row: Any, situation: Situation | None = None) -> Status:
     """Return the status of a row from `annotate`. "Live" says that a version is served, not that it works."""
-    problem = find_problem(row, Health.parse(row.health))
-    return problem or decide_by_design(row.state, row.current_state, is_live=row.is_live)
-
-
-def find_problem(row: Any, health: Health) -> Status | None:
-    reading = health.headline
-    if reading and reading.is_failing:
-        return Status("outage" if reading.is_broken else "warn", "error", reading.label)
-    if row.firing_alerts:
-        return Status("warn", "bell", format_count(row.firing_alerts, "alert"))
-    if row.overridden:
-        return Status("warn", "warning", "Overridden")
-    if health.dead_letters:
-        return Status("warn", "warning", format_count(health.dead_letters, "dead letter"))
-    if any(own.may_hide_outage(timezone.now().timestamp()) for own in health.readings):
-        return Status("warn", "dashed", "Health not known")
-    return None
+    situation = situation or Situation(row)
+    if situation.problems:
+        worst = situation.problems[0]
+        return Status(*LOOKS[worst.level], worst.label, is_in_header=not worst.is_outage)
+    by_design = decide_by_design(row.state, row.current_state, is_live=row.is_live)
+    if situation.overdue_ids and by_design.tone == "quiet":
+        return Status("quiet", "dashed", "Live, not checked", is_in_header=True)
+    return by_design
 
 
 def decide_by_design(state: str, current_state: str, *, is_live: bool = True) -> Status:

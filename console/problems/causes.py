@@ -6,14 +6,13 @@ from typing import Any
 from django.db.models import Count, Min, Q
 from django.urls import reverse
 
-from console.problems.ownership import Ownership
 from registry.design.quantities.plurals import format_count
 from registry.design.rules import RULES
 from registry.inbox.action_rows import DISCUSSION, NEWS, ActionRow
-from registry.models import SurveyFinding, System
+from registry.models import IndexedParty, SurveyFinding, System
 from registry.support.shortening import shorten
 
-MAX_CAUSES = 4
+MAX_CAUSES = 20
 """The limit applies once to the reader's teams, and once to all other teams."""
 ABOUT_SYSTEMS = {
     "chain-retries": "Retries multiply on the way to {}",
@@ -28,8 +27,19 @@ TITLES = ABOUT_SYSTEMS | {
 }
 
 
-def list_rows(own: Ownership) -> tuple[list[ActionRow], int]:
-    """Return the rows of the largest causes, warnings before hints, and the number of all findings."""
+class OwnRecords:
+    """The records that some teams can repair. Unlike for problems in operation, drafts count."""
+
+    def __init__(self, team_slugs: list[str]) -> None:
+        system_slugs = list(System.objects.filter(team__slug__in=team_slugs).values_list("slug", flat=True))
+        parties = IndexedParty.objects.standing().filter(Q(team_slug__in=team_slugs) | Q(system_slug__in=system_slugs))
+        rows = parties.values_list("revision__integration__slug", "revision__integration__name", "role")
+        self.integrations = {slug: name for slug, name, _ in rows}
+        self.consumed_slugs = {slug for slug, _, role in rows if role == "consumer"}
+
+
+def list_rows(own: OwnRecords) -> list[ActionRow]:
+    """Return the rows of the largest causes: the teams' own first, and warnings before hints."""
     own_counts: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
     own_findings = SurveyFinding.objects.filter(involved_slugs__overlap=list(own.integrations))
     for code, cause, slugs in own_findings.values_list("code", "cause", "involved_slugs") if own.integrations else ():
@@ -46,7 +56,7 @@ def list_rows(own: Ownership) -> tuple[list[ActionRow], int]:
     for group in causes:
         title = build_title(group.code, group.cause, names)
         rows.append(_build_row(group, title, own_counts[group.code, group.cause], own))
-    return rows, sum(group.size for group in groups)
+    return rows
 
 
 def build_title(code: str, cause: str, system_names: dict[str, str]) -> str:
@@ -56,7 +66,7 @@ def build_title(code: str, cause: str, system_names: dict[str, str]) -> str:
     return TITLES[code].format(system_names.get(cause, cause) if code in ABOUT_SYSTEMS else cause)
 
 
-def _build_row(group: Any, title: str, own_counts: Counter[str], own: Ownership) -> ActionRow:
+def _build_row(group: Any, title: str, own_counts: Counter[str], own: OwnRecords) -> ActionRow:
     query = {"source": "findings", "rule": group.code, "cause": group.cause}
     first = min(own_counts, key=lambda slug: (slug not in own.consumed_slugs, -own_counts[slug], slug), default="")
     return ActionRow(
@@ -70,5 +80,4 @@ def _build_row(group: Any, title: str, own_counts: Counter[str], own: Ownership)
         reverse("problems", query=query),
         "Show yours" if first else "Show",
         action_url=first and reverse("problems", query={**query, "involving": first}),
-        integration_slug=first,
     )

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 
 from django.urls import reverse
@@ -12,6 +12,7 @@ from registry.access import permissions
 from registry.inbox.problem_rows import name_outage
 from registry.models import Integration, Person
 from registry.services.monitoring.outages import Caller, Outage
+from registry.services.monitoring.promises.condition import Condition
 
 MAX_CALLERS = 3
 """The actions of further callers are on their *Live settings*."""
@@ -33,6 +34,8 @@ class Card:
     actions: list[Action]
     contact: Link | None
     paging_doubt: str = ""
+    further: list[Condition] = field(default_factory=list)
+    """The other problems of its callers."""
 
     @property
     def title(self) -> str:

@@ -8,10 +8,13 @@ from django.urls import reverse
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
+from console.problems.board import Row
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.inbox.action_rows import LATE, NOW, ActionRow
+from registry.models.monitoring.conditions import Level
 from registry.services import alerting_tokens
+from registry.services.monitoring.promises.condition import Condition
+from registry.services.monitoring.promises.promise import Kind, Step
 from registry.services.operations import self_check
 from registry.services.operations.self_check import State
 
@@ -20,36 +23,21 @@ CHECKS_OF_PROBLEMS = ("pool", "valkey", "worker", "beat", "deliveries", "backup"
 ORDER = (State.DOWN, State.PROBLEM, State.UNKNOWN, State.OK)
 
 
-def describe_problems() -> Iterator[ActionRow]:
+def list_rows() -> Iterator[Row]:
     for name, results in self_check.run(*CHECKS_OF_PROBLEMS).items():
         check = self_check.CHECKS[name]
         for result in results:
             if result.state in (State.PROBLEM, State.DOWN):
-                stops_work = check.stops_work or result.stops_work
-                yield ActionRow(
-                    NOW if stops_work else LATE,
-                    None,
-                    "",
-                    "error" if stops_work else "warning",
-                    f"The registry: {check.label}",
-                    "",
-                    f"{result.text} {result.fix}",
-                    result.path or reverse("self-check"),
-                    "Show",
-                )
+                level = Level.BROKEN if check.stops_work or result.stops_work else Level.ATTENTION
+                yield _build_row(check.label, level, result.text, result.fix, result.path or reverse("self-check"))
     for problem in alerting_tokens.list_problems():
-        text = f"{problem} Replace the token, and send a test alert."
-        yield ActionRow(
-            LATE,
-            None,
-            "",
-            "warning",
-            "A token for alerts no longer works",
-            "",
-            text,
-            reverse("alerts-set-up"),
-            "Set up",
-        )
+        title, text = "A token for alerts no longer works", f"{problem} Replace the token, and send a test alert."
+        yield _build_row("Alerts", Level.ATTENTION, title, text, reverse("alerts-set-up"))
+
+
+def _build_row(part: str, level: Level, title: str, detail: str, path: str) -> Row:
+    problem = Condition(Kind.JUDGEMENT, level, "", title, detail, Step("Show", path), environment_id=None)
+    return Row(f"The registry: {part}", path, [problem])
 
 
 @require_safe

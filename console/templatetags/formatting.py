@@ -21,7 +21,7 @@ from registry.design.record.field_names import name_field, rename_labels, spell_
 from registry.document import icons
 from registry.document.templatetags.basics import NOT_STATED, or_not_stated
 from registry.document.text import visible_text
-from registry.models import Alert, DeadLetter, Integration
+from registry.models import DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
 from registry.services.real_calls import describe_worst
@@ -94,7 +94,7 @@ _STATES = {
     "not_checked": ("", "dashed"),
     "holds": ("is-good", "done"),
     "fails": ("is-bad", "cross"),
-    "not_set_up": ("is-warn", "outline"),
+    "not_set_up": ("", "outline"),
     "not_known": ("", "dashed"),
     "loaded": ("is-good", "done"),
     "outdated": ("is-warn", "warning"),
@@ -321,11 +321,3 @@ def build_mark_query(request: PageRequest, keyword: str) -> str:
 def state_word(state: str) -> str:
     """Name an integration's state inside a sentence."""
     return str(_STATE_WORDS.get(state, state)).lower()
-
-
-@register.filter("alert_remark")
-def describe_alert_state(alert: Alert) -> str:
-    """Say what is special about an alert that hasn't ended."""
-    if not alert.is_confirmed:
-        return f"Last reported on {alert.heard_at:%-d %B at %H:%M} UTC."
-    return f"Silenced until {alert.silenced_until:%-d %B, %H:%M} UTC." if alert.is_silenced else ""

@@ -2,18 +2,18 @@
 
 from typing import Any
 
-from django.db.models import Exists, F, OuterRef
+from django.db.models import Exists, F, OuterRef, Subquery
 
-from registry.models import DeadLetter, DeadLetterSource, IndexedParty, Membership, Person, count_capped
+from registry.models import DeadLetter, DeadLetterSource, Membership, Person, count_capped
 from registry.models.dead_letters.letters import select_duplicates, select_open_since, select_undecided
+from registry.models.monitoring.owners import OWNERS
+from registry.models.sql import build_condition
 from registry.support.shortening import shorten
 
 MAX_SOURCES = 200
 MAX_COUNT = 1_000
-
-
-def list_longest_waiting(by: Person, *, limit: int) -> list[Any]:
-    return list(select_longest_waiting(by)[:limit])
+_IS_OWNER = f"""EXISTS (
+    SELECT FROM {OWNERS} WHERE (integration_id, environment_id) = ({{}}, {{}}) AND team_slug IN {{}})"""
 
 
 def select_longest_waiting(by: Person) -> Any:
@@ -28,11 +28,11 @@ def select_longest_waiting(by: Person) -> Any:
     keys = shorten(oldest_first.values_list("pk", flat=True), MAX_SOURCES, "sources of dead letters")
     teams = Membership.objects.filter(person=by).values("team__slug")
     is_of_team = Exists(teams.filter(team=OuterRef("team")))
-    parties = IndexedParty.objects.filter(revision=OuterRef("integration__in_force"), team_slug__in=teams)
+    is_owner = build_condition(_IS_OWNER, "integration", "broker__environment", Subquery(teams))
     candidates = DeadLetterSource.objects.select_related("integration", "team", "broker__environment").filter(
         pk__in=keys
     )
-    sources: Any = candidates.annotate(since=select_open_since(), is_mine=Exists(parties) | is_of_team)
+    sources: Any = candidates.annotate(since=select_open_since(), is_mine=is_owner | is_of_team)
     sources = sources.filter(since__isnull=False)
     sources = sources.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
     sources = sources.annotate(duplicates=count_capped(select_duplicates(), up_to=MAX_COUNT))

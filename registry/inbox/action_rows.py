@@ -57,9 +57,7 @@ class ActionRow:
     begins_at_top: bool = False
     """Whether the work begins at the top of its page, and not at a thread."""
     integration_slug: str = ""
-    team_slug: str = ""
-    system_slugs: frozenset[str] = frozenset()
-    """With `integration_slug` and `team_slug`, says whom the row concerns if `url` isn't a page of an integration."""
+    """Set if the row concerns an integration, but `url` isn't one of its pages."""
     aside: str = ""
     """The finding's text for older versions that are still live."""
 

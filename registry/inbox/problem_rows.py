@@ -16,13 +16,7 @@ from registry.support.page_paths import build_path
 def name_outage(outage: Outage) -> str:
     if outage.is_refusal:
         return f"{outage.provider.name} refuses calls"
-    if outage.is_broken and outage.is_recovering:
-        return f"Calls to {outage.provider.name} failed"
-    if outage.is_broken:
-        return f"Calls to {outage.provider.name} fail"
-    if outage.is_over:
-        return f"Calls to {outage.provider.name} work again"
-    return f"Some calls to {outage.provider.name} fail"
+    return f"Calls to {outage.provider.name} {'failed' if outage.is_recovering else 'fail'}"
 
 
 def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
@@ -31,16 +25,15 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
             f"{caller.consumer.name}: {caller.reading.sentence} {caller.reading.period}." for caller in outage.callers
         ]
         yield Task(
-            NOW if outage.is_broken else DUE,
+            NOW,
             outage.since,
             "failures began",
-            "done" if outage.is_over else "error",
+            "error",
             name_outage(outage),
             outage.environment.name,
-            " ".join(figures if outage.is_over else [*outage.causes, *figures]),
+            " ".join([*outage.causes, *figures]),
             build_path("integration", outage.callers[0].integration.slug, environment=outage.environment.slug),
             "Show",
-            system_slugs=frozenset(caller.consumer.slug for caller in outage.callers),
             kind=TaskKind.OUTAGE,
             subject_id=f"{outage.environment.pk}/system/{outage.provider.slug}",
         )
@@ -64,7 +57,6 @@ def describe_dead_letters(sources: Iterable[Any]) -> Iterator[Task]:
             build_path("source", source.pk),
             "Investigate",
             integration_slug=source.integration.slug if source.integration else "",
-            team_slug=source.team.slug if source.team else "",
             kind=TaskKind.DEAD_LETTERS,
         )
 

@@ -47,6 +47,7 @@ from .live_periods import LivePeriod
 from .marks import DatabaseMark
 from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedRoutes, LoadedRules, RuleReading
 from .monitoring.alerts import Alert
+from .monitoring.conditions import Judgement, StoredCondition
 from .monitoring.disruptions import Disruption, DisruptionWatch
 from .monitoring.file_deliveries import FileDelivery, FileFeed
 from .monitoring.health import ObservedReading

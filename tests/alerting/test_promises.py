@@ -18,7 +18,7 @@ from registry.services.accounts import tokens
 from registry.services.live import overrides
 from registry.services.live.instances import Counters
 from registry.services.monitoring import sampling, scenario_results, synthetic_checks, synthetic_runs
-from registry.services.monitoring.promises import summaries
+from registry.services.monitoring.promises import storing
 from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import check_promises, list_visible
 from tests import letters
@@ -26,6 +26,7 @@ from tests.alerting import versions
 from tests.alerting.servers import wait_for
 from tests.alerting.versions import SLUG, Design
 from tests.console import browsing
+from tests.overviews.places import read_agreed
 from tests.reporting import send_report
 
 pytestmark = pytest.mark.quick
@@ -73,7 +74,7 @@ def find_gaps(environment):
 
 @pytest.mark.faults
 def test_each_broken_part_changes_exactly_its_promises(
-    monitoring, signed, provider, production, catalog, ada, oncall, settings, monkeypatch
+    monitoring, signed, provider, production, catalog, ada, oncall, mallory, settings, monkeypatch
 ):
     integration, [topic] = signed.integration, signed.record.topics
     assert set(find_gaps(production)) == KINDS
@@ -102,6 +103,10 @@ def test_each_broken_part_changes_exactly_its_promises(
             monitoring.read()
         return find_gaps(production)
 
+    def read_pages():
+        storing.refresh()
+        return read_agreed(mallory, SLUG, "checkout")
+
     with redis.Redis.from_url(settings.REDIS_URL) as streams:
         for name in (topic.name, topic.dead_letter):
             streams.xadd(name, {"order": 1})
@@ -112,29 +117,34 @@ def test_each_broken_part_changes_exactly_its_promises(
         monitoring.connect(production, ada)
         monitoring.sync()
         wait_for(lambda: "alert" not in pass_time(0))
-        assert pass_time() == {}
+        assert (pass_time(), read_pages()) == ({"dead_letter_queue": "fails"}, "attention")
+        streams.xtrim(topic.dead_letter, 0, approximate=False)
+        assert (pass_time(), read_pages()) == ({}, "quiet")
 
         streams.delete(topic.name)
-        assert pass_time() == {"topic": "fails"}
+        assert (pass_time(), read_pages()) == ({"topic": "fails"}, "attention")
         streams.xadd(topic.name, {"order": 2})
     assert pass_time(has_instance=False) == {"settings": "not_known", "service_level": "not_known"}
+    assert read_pages() == "attention"
     assert pass_time(releases_behind=1) == {"settings": "fails"}
+    assert read_pages() == "attention"
     assert pass_time(45, has_worker=False) == dict.fromkeys(KINDS - {"settings", "scenario"}, "not_known")
 
     provider.default_reply = Reply(500)
-    assert pass_time() == {"synthetic_check": "fails"}
+    assert (pass_time(), read_pages()) == ({"synthetic_check": "fails"}, "broken")
     provider.default_reply = Reply(200)
     report_result("failed")
-    assert pass_time() == {"scenario": "fails"}
+    assert (pass_time(), read_pages()) == ({"scenario": "fails"}, "attention")
     report_result("passed")
     patch = {"contracts": {CONTRACT: {"retry": {"max_retries": 0}}}}
     override = overrides.begin(integration, production, patch=patch, minutes=60, reason="Outage", by=oncall)
-    assert pass_time() == {"settings": "fails"}
+    assert (pass_time(), read_pages()) == ({"settings": "fails"}, "attention")
     overrides.end(override, by=oncall)
 
     monitoring.rules_file.write_text("groups: []")
     httpx.post(f"{monitoring.urls['prometheus']}/-/reload").raise_for_status()
-    wait_for(lambda: pass_time(0) == {"alert": "fails"})
+    wait_for(lambda: pass_time(0) == {"alert": "fails"} and "has no rules" in list_promises(production)[0].evidence)
+    assert read_pages() == "attention"
     monitoring.sync()
     wait_for(lambda: pass_time(0) == {})
     assert pass_time(failures=clock["calls"] // 50) == {"service_level": "fails"}
@@ -143,15 +153,17 @@ def test_each_broken_part_changes_exactly_its_promises(
 
 @pytest.mark.slow
 def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada):
-    summaries.refresh()
+    storing.refresh()
     _, secret = tokens.issue_personal(name="CI", person=ann, by=ann)
     answer = Client(headers={"authorization": f"Bearer {secret}"}).get(f"/api/v1/integrations/{SLUG}/promises").json()
     assert answer["version"] == signed.version and {entry["kind"] for entry in answer["items"]} == KINDS
     browser, worst = browsing.sign_in(ada), answer["items"][0]
-    for path in (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/design/", "/problems/", "/teams/checkout/"):
+    for path in (f"/integrations/{SLUG}/?show=promises", f"/integrations/{SLUG}/design/"):
         page = browsing.text(browser.get(path))
         assert worst["sentence"] in page and worst["evidence"] in page
         assert page.count("Prometheus is not connected") == 1
+    assert "Not set up: SDKs 1 Call counts 1 Alerts 1" in browsing.text(browser.get("/problems/"))
+    assert worst["evidence"] in browsing.text(browser.get("/problems/?source=not-set-up&kind=settings"))
     for entry in answer["items"]:
         assert browser.get(entry["next_step_url"]).status_code == 200
 

@@ -27,7 +27,7 @@ EXCEPTIONS = {
     "console/inbox/news.py MAX_ROWS": "the same",
     "console/inbox/news.py MAX_RECENT": "the same, and of approvals it only promises recent ones",
     "console/catalog/landscape.py MAX_CHOICES": "suggestions of a field that takes any name",
-    "console/problems/page.py MAX_TEAMS": "the same",
+    "console/problems/side_lists.py MAX_TEAMS": "the same",
     "console/problems/outage_cards.py MAX_CALLERS": "only buttons; each caller is listed, with a link",
     "registry/dead_letters/bulk_actions.py MAX_AT_ONCE": "the size of a batch, which can't be 0",
     "registry/dead_letters/redrives/proposals.py MAX_LETTERS": "the plan refuses a larger redrive",

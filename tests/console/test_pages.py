@@ -14,7 +14,7 @@ from registry.models import Integration, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations
 from registry.services.catalog import entries as catalog_entries
-from registry.services.monitoring.promises import summaries
+from registry.services.monitoring.promises import storing
 from registry.services.review import threads
 from tests import landscape, letters, states
 from tests.queries import QueryLimit
@@ -127,7 +127,7 @@ def test_no_page_needs_more_queries_for_more_rows(approved, catalog, by_ann, ann
     for numbers in (range(2), range(2, 5)):
         for number in numbers:
             add_rows_of_each_kind(number, approved, catalog, author=ann, administrator=ada, sign=sign)
-        summaries.refresh()
+        storing.refresh()
         query_counts.append({url: count_queries(by_ann, url) for url in urls})
     few, many = query_counts
     assert {url: (few[url], many[url]) for url in urls if many[url] > few[url]} == {}

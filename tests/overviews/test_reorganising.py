@@ -196,7 +196,8 @@ def test_a_deactivated_lead_is_marked_and_reported_once(review, ada, paul, zoe):
     obstacles.check_due()
     obstacles.check(review.pk)
     assert Notice.objects.filter(kind="review.stuck", person=ada).count() == 1
-    assert "Its review can't finish" in text(sign_in(ada).get("/problems/"))
+    assert "Reviews that can't finish 1" in text(sign_in(ada).get("/problems/"))
+    assert "Its review can't finish" in text(sign_in(ada).get("/problems/?source=reviews"))
     assert "Deactivated" in text(sign_in(ada).get("/teams/payments/"))
 
 

@@ -119,6 +119,10 @@ CONDITIONS = {
     "registry_changeset": f"id IN ({_CHANGE_SETS})",
     "registry_changesetrun": f"change_set_id IN ({_CHANGE_SETS})",
     "registry_announceddeprecation": "false",
+    "registry_storedcondition": f"{_OF_INTEGRATION} AND NOT is_internal",
+    # The newest one says whether the worker runs.
+    "registry_judgement": f"""({_OF_INTEGRATION}
+        OR id = (SELECT id FROM public.registry_judgement ORDER BY judged_at DESC LIMIT 1))""",
     "registry_disruption": "false",
     "registry_disruptionwatch": "false",
     "registry_inboxwatch": "false",

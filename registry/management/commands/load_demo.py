@@ -25,6 +25,7 @@ from registry.models import Environment, Integration, OutboxMessage, Person, Sys
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.services.catalog import entries
+from registry.services.monitoring.promises import storing
 from registry.services.requirements import Submission
 from registry.services.review import reviews, submitting
 from registry.services.set_up import organisation
@@ -61,6 +62,7 @@ class Command(RegistryCommand):
                 options.get("load_history", load_past_traffic), with_traffic=options["with_traffic"]
             )
         surveys.run()
+        storing.refresh()
         self.stdout.write(
             f"Loaded {loaded_count} integrations in {time.monotonic() - started_at:.1f} s."
             if loaded_count

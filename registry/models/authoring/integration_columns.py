@@ -8,9 +8,6 @@ from ..sql import Sql
 TAGS = """ARRAY(
     SELECT (SELECT slug FROM registry_tag WHERE id = tag_id) FROM registry_tagging tagging
     WHERE tagging.integration_id = {} ORDER BY 1)"""
-OVERRIDDEN = """
-    SELECT expires_at FROM registry_override override
-    WHERE override.integration_id = {} AND ended_at IS NULL ORDER BY 1 DESC LIMIT 1"""
 SERVED = """ARRAY(
     SELECT jsonb_build_object('environment', environment.name, 'slug', environment.slug,
         'is_rolled_back', newest.revision_id <> {} AND EXISTS(

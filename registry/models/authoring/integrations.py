@@ -108,10 +108,6 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         """Add `tag_slugs`, in the same query."""
         return self.annotate(tag_slugs=Sql(columns.TAGS, "pk", output_field=ArrayField(models.CharField())))
 
-    def with_override(self) -> Self:
-        """Add `overridden`, the time until which an override is active, or None. Uses the same query."""
-        return self.annotate(overridden=Sql(columns.OVERRIDDEN, "pk", output_field=models.DateTimeField()))
-
     def with_served(self) -> Self:
         """Add `served`, the release in each environment, and `reporting`, the number of active instances."""
         return self.with_live().annotate(
@@ -218,8 +214,6 @@ class Integration(models.Model):
     """Set by `with_live`: the slug of an `environment`, its `name`, the `version` and the ID of its `revision`."""
     reporting: int
     """Set by `with_served`."""
-    overridden: datetime | None
-    """Set by `with_override`."""
 
     # When a user asked to retire the integration, which a second user has to confirm.
     retirement_requested_at = models.DateTimeField(null=True)

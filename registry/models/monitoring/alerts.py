@@ -107,6 +107,12 @@ class Alert(models.Model):
     def is_silenced(self) -> bool:
         return self.silenced_until is not None and self.silenced_until > timezone.now()
 
+    def describe_state(self) -> str:
+        """Say what is special about an alert that hasn't ended."""
+        if not self.is_confirmed:
+            return f"Last reported on {self.heard_at:%-d %B at %H:%M} UTC."
+        return f"Silenced until {self.silenced_until:%-d %B, %H:%M} UTC." if self.is_silenced else ""
+
     def is_explained_by(self, readings: Iterable[Reading]) -> bool:
         """Whether the alert is about failing calls that these readings already show, with newer figures."""
         if self.name not in FAILING_CALL_ALERTS:

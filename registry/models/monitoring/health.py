@@ -17,7 +17,6 @@ from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment
 from ..live.instances import REPORT_EVERY_SECONDS
 from ..sql import Sql
-from .alerts import REPEATED_WITHIN
 from .health_points import round_down
 
 ALL_ENVIRONMENTS = "*"
@@ -61,17 +60,9 @@ _HEALTH = f"""
                 SELECT integration_id, environment_id FROM registry_trafficminute
                 WHERE {_OWN_ROWS} AND minute >= asked.starts_at AND failures + rejected > 0
                 UNION SELECT integration_id, environment_id FROM registry_observedreading
-                WHERE {_OWN_ROWS} AND reading ? 'failed') place),
-        'dead_letters', ARRAY(
-            SELECT DISTINCT ON (environment_id) dead_letters FROM registry_healthpoint
-            WHERE {_OWN_ROWS} AND step_seconds = 60 AND starts_at >= asked.sampled_since AND dead_letters IS NOT NULL
-            ORDER BY environment_id, starts_at DESC))
-    FROM (SELECT {{}}, ARRAY{{}}, {{}}::timestamptz, {{}}::timestamptz, {{}}::timestamptz)
-        AS asked (integration, environments, starts_at, reported_since, sampled_since)"""  # noqa: S608
-_FIRING_ALERTS = """
-    SELECT count(*) FROM registry_alert alert
-    WHERE alert.integration_id = {} AND ended_at IS NULL AND greatest(seen_at, polled_at) >= {}
-        AND (environment_id IS NULL OR environment_id IN {})"""
+                WHERE {_OWN_ROWS} AND reading ? 'failed') place))
+    FROM (SELECT {{}}, ARRAY{{}}, {{}}::timestamptz, {{}}::timestamptz)
+        AS asked (integration, environments, starts_at, reported_since)"""  # noqa: S608
 Place = tuple[int, str]
 """The ID of an environment, and the name of a contract."""
 
@@ -99,7 +90,6 @@ class ObservedReading(models.Model):
 class Health:
     readings: list[Reading]
     """One for each contract and environment about which anything is known, the worst first."""
-    dead_letters: int = 0
 
     @classmethod
     def parse(cls, selected: Mapping[str, Any], *, counts_idle_breakers: bool = False) -> Self:
@@ -113,11 +103,11 @@ class Health:
             reading.signed_percent = signed_percents.get(environment_id)
             reading.environment_id, reading.contract = environment_id, contract
         by_name = [readings[place] for place in sorted(readings)]
-        return cls(sorted(by_name, key=lambda reading: reading.rank, reverse=True), sum(selected["dead_letters"]))
+        return cls(sorted(by_name, key=lambda reading: reading.rank, reverse=True))
 
     @classmethod
     def load(cls, integration: Integration, environment: Environment, *, counts_idle_breakers: bool = False) -> Self:
-        selected = Integration.objects.filter(pk=integration.pk).values_list(select_health(environment.slug)["health"])
+        selected = Integration.objects.filter(pk=integration.pk).values_list(select_health(environment.slug))
         return cls.parse(selected.get()[0], counts_idle_breakers=counts_idle_breakers)
 
     @property
@@ -192,17 +182,12 @@ def find_window_start() -> datetime:
     return round_down(timezone.now() - timedelta(seconds=WINDOW_S), 60)
 
 
-def select_health(environment: str = "") -> dict[str, Sql]:
-    """Return annotations for integrations: their `health` for `Health.parse`, and the number of `firing_alerts`.
+def select_environment_ids(environment: str) -> Sql:
+    """Select the environment with this slug, or else all production environments."""
+    return Sql(_ENVIRONMENTS, Value(environment), Value(environment), output_field=models.IntegerField())
 
-    They cover the environment with this slug, or else all production environments.
-    """
-    now = timezone.now()
-    environments = Sql(_ENVIRONMENTS, Value(environment), Value(environment), output_field=models.IntegerField())
-    times = (find_window_start(), now - REPORTING_WINDOW, now - SAMPLED_WITHIN)
-    return {
-        "health": Sql(_HEALTH, "pk", environments, *times, output_field=models.JSONField()),
-        "firing_alerts": Sql(
-            _FIRING_ALERTS, "pk", now - REPEATED_WITHIN, environments, output_field=models.IntegerField()
-        ),
-    }
+
+def select_health(environment: str = "") -> Sql:
+    """Return an annotation of integrations, for `Health.parse`."""
+    times = (find_window_start(), timezone.now() - REPORTING_WINDOW)
+    return Sql(_HEALTH, "pk", select_environment_ids(environment), *times, output_field=models.JSONField())

@@ -1,4 +1,4 @@
-"""The promises that don't hold in production, for pages about many integrations. A worker keeps them current."""
+"""A table that only release 0.9.0 uses, which may run during an upgrade."""
 
 from django.db import models
 from django.db.models import Q
@@ -10,11 +10,8 @@ class PromiseSummary(models.Model):
     integration = models.OneToOneField(Integration, on_delete=models.CASCADE, related_name="promise_summary")
     checked_at = models.DateTimeField(db_index=True)
     gaps = models.JSONField()
-    """The `environment`, `sentence`, `state`, `evidence` and `is_stuck` of each, the worst first."""
     rank = models.PositiveSmallIntegerField()
-    """The position of its worst state: 0 if a promise fails."""
     missing_connections = models.JSONField()
-    """The gaps that all records share: by their text, the label and path of the next step."""
 
     class Meta:
         indexes = (

@@ -13,10 +13,8 @@ from django.db.models import OuterRef
 from django.utils import timezone
 
 from registry.delivery.served_operations import list_served_operations
-from registry.design.alerts.listing import ERROR_ALERTS
 from registry.design.record.durations import format_ms
 from registry.models import (
-    Alert,
     Environment,
     IndexedContract,
     Integration,
@@ -156,10 +154,6 @@ class Outage:
         return all(caller.reading.is_refused for caller in self.callers)
 
     @property
-    def is_over(self) -> bool:
-        return not self.is_broken and all(caller.reading.has_recovered for caller in self.callers)
-
-    @property
     def since(self) -> datetime:
         since_s = min(caller.reading.failing_since_s or caller.reading.starts_s for caller in self.callers)
         return datetime.fromtimestamp(since_s, UTC)
@@ -227,33 +221,17 @@ def list_suspect_ids(*, limit: int | None) -> list[int]:
 
 
 def list_unhealthy_callers() -> list[Caller]:
-    """Return the contracts whose calls fail, or of which that isn't known, those of critical integrations first."""
+    """Return the contracts whose calls fail, those of critical integrations first."""
     suspects = shorten(list_suspect_ids(limit=widen(MAX_INTEGRATIONS) + 1), MAX_INTEGRATIONS, "failing integrations")
     if not suspects:
         return []
     integrations = Integration.objects.filter(pk__in=suspects)
     integrations = integrations.only("slug", "name", "state", "in_force").order_by("-criticality_rank", "name")
     unhealthy: list[tuple[Integration, Reading]] = []
-    for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)["health"]):
+    for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)):
         readings = Health.parse(vars(integration)["health"]).readings
-        unhealthy += [(integration, reading) for reading in readings if reading.is_failing or not reading.is_known]
+        unhealthy += [(integration, reading) for reading in readings if reading.is_failing]
     return load_callers(unhealthy)
-
-
-def find_outlived_alerts(alerts: Iterable[Alert]) -> list[Alert]:
-    """Return the alerts about errors whose calls all succeed now. Alertmanager takes minutes to end an alert."""
-    of_errors = [alert for alert in alerts if alert.name in ERROR_ALERTS]
-    integrations = Integration.objects.filter(pk__in={alert.integration_id for alert in of_errors})
-    health_by_id = dict(integrations.values_list("pk", select_health(ALL_ENVIRONMENTS)["health"]))
-    outlived = []
-    for alert in of_errors:
-        readings = Health.parse(health_by_id[alert.integration_id]).readings
-        total = Health(
-            [reading for reading in readings if alert.environment_id in (None, reading.environment_id)]
-        ).total
-        if total and total.calls and not total.failed and not total.doubt:
-            outlived.append(alert)
-    return outlived
 
 
 def load_callers(readings: list[tuple[Integration, Reading]]) -> list[Caller]:

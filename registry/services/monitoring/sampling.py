@@ -116,7 +116,7 @@ def find_observed_steps(environment: Environment, now: datetime) -> dict[int, li
         Exists(Measurement.objects.filter(**own).exclude(counted_parts={})),
         Exists(InstanceReport.objects.filter(**own).counting_calls(now)),
     )
-    health = select_health(environment.slug)["health"]
+    health = select_health(environment.slug)
     rows = integrations.values_list("pk", health, Subquery(counted.values("source")[:1]))
     return {key: _follow_reading(Health.parse(selected), last_source) for key, selected, last_source in rows}
 

@@ -1,7 +1,5 @@
 """How many dead letters of a source wait for a person, as SQL. It only reads counts that are stored every minute."""
 
-from registry.models import DeadLetterSource, Environment, Integration
-
 _UNDECIDED = """coalesce((
     SELECT sum(counted.letters::bigint)
     FROM registry_ledgerreading reading, jsonb_each_text(reading.states) AS counted(state, letters)
@@ -26,14 +24,3 @@ END"""
 Where messages are read, those without a decision wait, and those of a redrive that only a person can continue. While
 collecting is behind, so do the messages that are known to be only at the broker.
 """
-
-
-def count_by_source(integration: Integration, environment: Environment) -> dict[DeadLetterSource, int]:
-    """Return the waiting messages of the sources that are read or counted. The sources only have their place."""
-    statement = f"""
-        SELECT source.id, source.place, {WAITING} AS waiting FROM registry_deadlettersource source
-        JOIN registry_broker broker ON broker.id = source.broker_id
-        WHERE source.integration_id = %s AND broker.environment_id = %s AND source.is_active AND broker.is_active
-    """  # noqa: S608
-    sources = DeadLetterSource.objects.raw(statement, [integration.pk, environment.pk])
-    return {source: int(vars(source)["waiting"]) for source in sources if vars(source)["waiting"] is not None}

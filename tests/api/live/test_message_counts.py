@@ -8,20 +8,22 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.models import Integration, MessageHour, ProcessTotal, PromiseSummary, Release
+from registry.models import Alert, Integration, MessageHour, ProcessTotal, Release
 from registry.services.authoring import integrations
 from registry.services.live import board, instances
-from registry.services.monitoring.promises import summaries
+from registry.services.monitoring.promises import storing
 from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import check_promises
 from tests.alerting.versions import SLUG, approve
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import parse
+from tests.console.problems.firing import create_alert
 from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
 
 OUTCOMES = ("processed", "duplicates", "retried", "dead")
 STARTED_AT = timezone.now()
+CALLS = {"payments-api": {"calls": 1}}
 NAMES = {"topic": TOPIC, "group": GROUP}
 
 
@@ -50,7 +52,7 @@ def send(release, issue_service_token):
             "instance": "one",
             "sdk": "x",
             "started_at": (STARTED_AT - timedelta(seconds=age_s)).isoformat(),
-            "integrations": {SLUG: {"release": release.number, "messages": messages}},
+            "integrations": {SLUG: {"release": release.number, "messages": messages, "counters": CALLS}},
         }
         response = clients[system].post(
             "/api/v1/instances", body, "application/json", headers={"X-Settings-Features": features}
@@ -178,18 +180,15 @@ def test_a_consumer_that_recovers_is_in_doubt_for_two_minutes(send, release):
 @pytest.mark.parametrize("groups", [["billing", "mailer"]])
 @pytest.mark.parametrize("causes", [("database", "database"), ("database", "handler")])
 def test_stuck_groups_are_named_as_broken_now_also_behind_other_failures(send, ann, groups, causes, monkeypatch):
-    monkeypatch.setattr("console.problems.page.MAX_OF_SOURCE", 1)
+    monkeypatch.setattr("console.problems.page.MAX_ROWS", 1)
     stuck = {"topic": TOPIC, "postponed": 9, "stuck_seconds": 70}
     send(*(stuck | {"group": group, "stuck_on": cause} for group, cause in zip(groups, causes, strict=True)))
-    summaries.refresh()
-    gap = {"sentence": "", "state": "fails", "evidence": "", "environment": "production", "environment_name": ""}
-    other = integrations.create(name="Other", slug="other", by=ann)
-    PromiseSummary.objects.create(
-        pk=0, integration=other, checked_at=timezone.now(), gaps=[gap], rank=0, missing_connections={}
-    )
+    storing.refresh()
+    create_alert(integrations.create(name="Other", slug="other", by=ann), "Minor", hours=1)
+    Alert.objects.update(severity="low")
     browser = sign_in(ann)
-    broken = text(browser.get(reverse("problems"))).partition("Broken now")[2].partition("Less urgent")[0]
-    [concerns] = parse(browser.get(f"/integrations/{SLUG}/").content).select("#concerns")
+    broken = text(browser.get(reverse("problems"))).partition("Broken")[2].partition("To tidy up")[0]
+    [concerns] = parse(browser.get(f"/integrations/{SLUG}/").content).select("#promise-list")
     for words in ("Stuck for 1 minute", *groups):
         assert words in broken
         assert words in concerns.text

@@ -227,7 +227,7 @@ def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, an
         ((200, 100, "closed"), 0, "bad", "50 % failed"),
         ((200, 0, "open"), 0, "bad", "Breaker open"),
         ((0, 0, "closed"), 0, "unknown", "No calls"),
-        ((600, 0, "closed"), 400, "unknown", "Not measured"),
+        ((600, 0, "closed"), 400, "unknown", ""),
     ],
 )
 def test_line_and_panel_show_the_live_state_in_production(
@@ -238,10 +238,10 @@ def test_line_and_panel_show_the_live_state_in_production(
     report_minutes(newest, until=now - timedelta(seconds=age_seconds))
     html = by_ann.get(PAGE).content.decode()
     assert f'is-active is-{level}" data-from="order-service"' in html
-    assert f">{words}</text>" in html
+    assert f">{words}</text>" in html if words else "map-status" not in html
     status = words if level == "bad" else "Live"
     assert f"Orders to payments {status}" in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
-    assert ">Not measured</text>" in by_ann.get(PAGE, {"environment": "staging"}).content.decode()
+    assert by_ann.get(PAGE, {"environment": "staging"}).content.decode().lower().count("not measured") == 1
 
 
 def test_selection_that_is_not_on_the_map_is_not_found(mapped_integration: Integration, by_ann: Client) -> None:

@@ -183,7 +183,7 @@ def test_empty_inbox_shows_an_empty_state(review: Review, mallory: Person) -> No
 
 
 def list_urgent_sources(person: Person) -> list[tuple[str, int, bool]]:
-    return [(row.place, row.opened, row.is_mine) for row in services.list_longest_waiting(person, limit=5)]
+    return [(row.place, row.opened, row.is_mine) for row in services.select_longest_waiting(person)[:5]]
 
 
 @pytest.mark.slow
@@ -213,7 +213,7 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
     DeadLetter.objects.filter(source__place="older").update(state="parked", moved_by=ops, version=F("version") + 1)
     assert list_urgent_sources(ops) == [("own", 2, False), ("old", 1, False)]
     with QueryLimit(5):
-        assert len(services.list_longest_waiting(ops, limit=1)) == 1
+        assert len(services.select_longest_waiting(ops)[:1]) == 1
 
 
 def test_inbox_omits_dead_letters_when_none_are_open(approved: Integration, ops: Person) -> None:

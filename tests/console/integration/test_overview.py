@@ -103,7 +103,8 @@ def test_the_table_has_the_values_of_the_charts(approved, ann, report):
 
 def test_the_overview_says_what_needs_attention(approved, ann, report):
     client, url = sign_in(ann), reverse("integration", args=[approved.slug])
-    assert "No service is connected yet." in text(client.get(url))
+    page = text(client.get(url))
+    assert page.index("Payment Service") < page.index("Nothing is connected yet") and "Not set up" not in page
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
     with QueryLimit(37):
@@ -229,7 +230,9 @@ def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(
 def test_a_healthy_environment_hides_no_outage(approved, ann):
     report_minutes((110, 0, "closed"))
     report_minutes((90, 90, "closed"), environment="staging")
-    assert [card.outage.environment.slug for card in sign_in(ann).get("/problems/").context["cards"]] == ["staging"]
+    assert [card.outage.environment.slug for card in sign_in(ann).get("/problems/?in=others").context["cards"]] == [
+        "staging"
+    ]
 
 
 def test_the_first_calls_are_counted_out_and_charted(approved, ann, report):

@@ -16,6 +16,7 @@ from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
+from registry.services.monitoring.promises import storing
 from tests import landscape
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
@@ -74,8 +75,8 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, ma
         "a Order Service Up to date",
     ):
         assert " ".join(expected.split()) in page_text.replace("\xa0", " "), expected
-    counts = "1 refused, 1 with other content, 1 behind, 1 silent, 1 unknown, 1 up to date"
-    assert counts in text(sign_in(mallory).get("/problems/"))
+    storing.refresh()
+    assert "Other settings in 2 of 5 instances" in text(sign_in(mallory).get("/problems/"))
 
 
 def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, ann: Person) -> None:

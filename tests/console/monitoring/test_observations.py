@@ -56,7 +56,6 @@ def test_pages_have_a_fixed_number_of_queries(observed, ada, path, max_queries, 
 def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
     entry = Observation.objects.get(provider=MARKUP)
     for path in (
-        "/problems/",
         "/problems/?source=undesigned",
         "/landscape/",
         f"/observations/{entry.pk}/names/provider/",

@@ -99,7 +99,7 @@ def test_one_form_ends_the_outage_of_a_slow_provider(fleet):
     assert "read timeout of 2 s. Order Service : 80 of the latest 80 calls failed" in page
     fleet.act("Wait longer", seconds="4")
     assert "read timeout of 2 s. The timeout has since been changed." in fleet.judge()
-    assert "Calls to Payment Service work again" in fleet.run(3, answer_ms=2_500)
+    assert "The latest calls are better." in fleet.run(3, answer_ms=2_500)
 
 
 def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
@@ -107,7 +107,7 @@ def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
     first_release = get_release()
     fleet.act("Wait longer", seconds="4")
     assert "read timeout of 2 s. The timeout has since been" in fleet.run(4, answer_ms=9_000, release=first_release)
-    assert "read timeout of 4 s. Order" in fleet.run(2, answer_ms=9_000)
+    assert "read timeout of 4 s. Also: An override" in fleet.run(2, answer_ms=9_000)
 
 
 def test_only_instances_that_differ_are_named(fleet):

@@ -8,6 +8,7 @@ from django.utils import timezone
 from registry.models import InstanceReport, Release
 from registry.services.live import overrides
 from registry.services.live.instances import Refusal
+from registry.services.monitoring.promises import storing
 from tests import landscape
 from tests.console.browsing import sign_in, text
 from tests.console.problems.firing import create_alert
@@ -19,20 +20,19 @@ from tests.telemetry import SLOW, Calls, observe
 pytestmark = pytest.mark.quick
 
 
-def list_cards(person):
-    return sign_in(person).get("/problems/").context["cards"]
+def list_cards(person, side="production"):
+    return sign_in(person).get("/problems/", {"in": side}).context["cards"]
 
 
-def list_rows(person, **query):
-    return sign_in(person).get("/problems/", query).context["rows"]
+def list_rows(person, side="production", section="rows"):
+    storing.refresh()
+    rows = sign_in(person).get("/problems/", {"in": side}).context[section]
+    return [problem.title for row in rows for problem in row.problems]
 
 
 def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     page = text(sign_in(mallory).get("/problems/"))
-    assert (
-        "Broken now No failure is reported. Unmeasured calls can fail unnoticed. Less urgent Nothing to tidy up."
-        in page
-    )
+    assert "No failure is reported. Unmeasured calls can fail unnoticed." in page
     assert "No Prometheus is connected for" in page
 
 
@@ -90,19 +90,20 @@ def test_few_errors_and_a_closed_breaker_are_quiet(approved, oncall):
 @pytest.mark.slow
 def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 12, "closed"))
-    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [("Some calls to Payment Service fail", False)]
+    assert list_rows(oncall) == ["payments-api: 6 % of 200 calls failed"]
     assert "Payment Service fail" not in text(sign_in(oncall).get("/"))
 
 
 def test_an_outage_ends_when_calls_work_again(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
-    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [("Calls to Payment Service work again", False)]
+    assert list_cards(oncall) == [] and "The latest calls are better." in text(sign_in(oncall).get("/problems/"))
     assert "fail in Production" not in text(sign_in(oncall).get(f"/integrations/{SLUG}/"))
 
 
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
     report_minutes((100, 0, "open"), environment="staging")
-    (card,) = list_cards(oncall)
+    (card,) = list_cards(oncall, "others")
+    assert list_cards(oncall) == [] and "Other environments 1" in text(sign_in(oncall).get("/problems/"))
     assert "fail in Staging" in text(sign_in(oncall).get(card.url))
     assert card.title not in text(sign_in(oncall).get(f"/integrations/{SLUG}/")) + text(sign_in(oncall).get("/"))
     assert "Breaker open" not in text(sign_in(oncall).get("/integrations/")) + text(sign_in(oncall).get("/"))
@@ -114,9 +115,9 @@ def test_the_worst_comes_first(approved, oncall, catalog):
     send_report("gone", at=timezone.now() - timedelta(minutes=10), environment="staging")
     report_minutes((100, 0, "open"))
     assert len(list_cards(oncall)) == 1
-    assert [row.title.removesuffix(approved.name) for row in list_rows(oncall)] == [
-        "Override of ",
-        "No instance reports: ",
+    assert [title.partition(" until")[0] for title in list_rows(oncall, "others")] == [
+        "An override holds the breaker open",
+        "No instance reports any more",
     ]
 
 
@@ -124,25 +125,25 @@ def test_the_worst_comes_first(approved, oncall, catalog):
 @pytest.mark.parametrize(
     ("fields", "expected"),
     [
-        ({"release": None, "refused": Refusal(1, "total_ms is odd")}, "1 refused, 1 up to date"),
-        ({"content_hash": "0" * 64}, "1 with other content, 1 up to date"),
-        ({"release": None}, "1 unknown, 1 up to date"),
+        ({"release": None, "refused": Refusal(1, "total_ms is odd")}, "Other settings in 1 of 2 instances"),
+        ({"content_hash": "0" * 64}, "Other settings in 1 of 2 instances"),
+        ({"release": None}, "Instances don't say which settings they use"),
     ],
 )
 def test_instances_without_the_served_settings_are_listed(approved, mallory, fields, expected):
     send_report("good", content_hash=approved.in_force.content_hash)
     assert list_rows(mallory) == []
     send_report("bad", **fields)
-    assert [row.text for row in list_rows(mallory)] == [expected]
+    assert list_rows(mallory) == [expected]
 
 
 def test_an_instance_may_be_behind_for_two_minutes(approved, oncall, catalog, without_triggers):
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(approved, catalog.environments["production"], patch=patch, reason="Drill", minutes=30, by=oncall)
     send_report()
-    assert list_rows(oncall, source="instances") == []
+    assert list_rows(oncall)[1:] == []
     without_triggers(f"UPDATE {Release._meta.db_table} SET released_at = now() - interval '3 minutes'")
-    assert [row.text for row in list_rows(oncall, source="instances")] == ["1 behind"]
+    assert list_rows(oncall)[1:] == ["Other settings in 1 of 1 instance"]
 
 
 @pytest.mark.slow
@@ -186,10 +187,14 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     observe(Calls(failure_share=0.4, shares=SLOW))
     for name in ("IntegrationErrorBudget1h", "IntegrationLatency", "IntegrationConsumerLag"):
         create_alert(approved, name, hours=0)
+    storing.refresh()
     page = sign_in(oncall).get("/problems/")
-    assert [row.title for row in page.context["urgent_rows"]] == [f"IntegrationConsumerLag: {approved.name}"]
+    assert [problem.title for problem in page.context["cards"][0].further] == [
+        "An alert fires: IntegrationConsumerLag <b>now</b>"
+    ]
     assert page.context["rows"] == []
-    assert "The service returned status 500. Order Service : 40 % of 500 calls failed" in text(page)
+    assert "The service returned status 500." in text(page)
+    assert "Order Service : 40 % of 500 calls failed" in text(page)
     assert "Contact the team Payments" in text(page)
     assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Send an e-mail", [])], (
         "no SDK would follow an override"
@@ -240,6 +245,6 @@ def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, onca
 
 def test_an_alert_that_outlasts_its_outage_is_not_red(approved, oncall):
     create_alert(approved, "IntegrationErrorBudget1h", hours=0)
-    assert len(sign_in(oncall).get("/problems/").context["urgent_rows"]) == 1
+    assert len(list_rows(oncall, section="broken_rows")) == 1
     report_minutes((100, 0, "closed"))
-    assert [row.is_outage for row in list_rows(oncall)] == [False]
+    assert len(list_rows(oncall)) == 1 and list_rows(oncall, section="broken_rows") == []

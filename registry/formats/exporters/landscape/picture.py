@@ -30,6 +30,7 @@ Address = Callable[[MapNode | Link], str]
 class LineStatus:
     level: str
     text: str
+    is_outage: bool = False
 
 
 def build_layout_request(graph: Graph) -> str:
@@ -165,7 +166,7 @@ def _render_label(graph: Graph, link: Link, center: Point | None, status: LineSt
     if center is None:
         return ""
     texts = _list_label_texts(graph, link)
-    if status and _has_status_label(graph, link):
+    if status and status.text and _has_status_label(graph, link):
         texts.append(Text(status.text, "map-label map-status", LABEL_SIZE))
     width, height = _measure_label(graph, link)
     baseline = center[1] - height / 2 + LABEL_SIZE

@@ -16,15 +16,19 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
         problem = f"{reading.sentence}." if reading.is_known else reading.reason
         if reading.open_breakers:
             problem += " The breaker is open."
+        remaining_problem = ""
+        if reading.is_above_signed_level:
+            remaining_problem = f"{problem} At most {reading.signed_percent:g} % are signed."
         yield Sign(
             key=f"{integration.pk}/{environment.pk}/{reading.contract}",
-            state=_judge(reading),
+            state=_find_phase(reading),
             observed_at=reading.ends_at,
             environment=environment,
             group=f"system/{caller.provider.slug}",
             group_name=caller.provider.name,
             name=f"{integration.name}, {reading.contract}",
             problem=problem,
+            remaining_problem=remaining_problem,
             page=build_path("integration", integration.slug),
             integration=integration,
             system_slugs=(caller.consumer.slug, caller.provider.slug),
@@ -41,7 +45,7 @@ def _load_readings(keys: Collection[str]) -> list[tuple[Integration, Reading]]:
         readings[int(integration_key), missing.environment_id, contract] = missing
     integration_ids = {place[0] for place in readings}.union(outages.list_suspect_ids(limit=None))
     in_use = Integration.objects.exclude(state=Integration.State.RETIRED).only("slug", "name")
-    integrations = in_use.annotate(health=select_health()["health"]).in_bulk(integration_ids)
+    integrations = in_use.annotate(health=select_health()).in_bulk(integration_ids)
     for integration in integrations.values():
         for reading in Health.parse(vars(integration)["health"]).readings:
             place = integration.pk, reading.environment_id, reading.contract
@@ -55,7 +59,8 @@ def _load_readings(keys: Collection[str]) -> list[tuple[Integration, Reading]]:
     ]
 
 
-def _judge(reading: Reading) -> State:
+def _find_phase(reading: Reading) -> State:
+    """Say what a reading means for the calm period. Webhooks depend on that, so the signed level doesn't count."""
     if reading.is_broken:
         return State.FAILING
     if reading.doubt:

@@ -2,13 +2,12 @@
 
 from collections import defaultdict
 from collections.abc import Sequence
-from typing import Any
 
-from django.contrib.postgres.expressions import ArraySubquery
-from django.db.models import OuterRef, Q
+from django.db.models import Q
 
 from registry.access import scoping
-from registry.models import IndexedParty, Integration, LivePeriod, Membership, Person
+from registry.models import Integration, Membership, Person
+from registry.models.monitoring.owners import load_owners
 from registry.services.monitoring.disruptions.signs import Sign
 
 
@@ -43,18 +42,10 @@ def list_owners(signs: Sequence[Sign]) -> list[set[Person]]:
 
 
 def _list_teams(signs: Sequence[Sign], integration_ids: set[int]) -> list[set[str]]:
-    """Ask the version that the environment serves, if it serves one."""
-    periods = LivePeriod.objects.now().filter(revision=OuterRef("revision"))
-    rows = IndexedParty.objects.compared().filter(revision__integration__in=integration_ids)
-    rows = rows.annotate(served_in=ArraySubquery(periods.values("environment")))
-    parties_by_integration: dict[int, list[Any]] = defaultdict(list)
-    for party in rows.values("revision__integration", "system_slug", "team_slug", "system__team__slug", "served_in"):
-        parties_by_integration[party["revision__integration"]].append(party)
+    parties_by_place = load_owners(integration_ids)
     teams_of_signs = []
     for sign in signs:
-        parties = parties_by_integration[sign.integration.pk] if sign.integration else []
-        parties = [party for party in parties if sign.environment.pk in party["served_in"]] or parties
-        parties = [party for party in parties if party["system_slug"] in sign.system_slugs] or parties
-        teams = {party["team_slug"] or party["system__team__slug"] or "" for party in parties}
-        teams_of_signs.append((teams | {sign.team_slug}) - {""})
+        parties = parties_by_place[sign.integration.pk, sign.environment.pk] if sign.integration else []
+        parties = [party for party in parties if party.system_slug in sign.system_slugs] or parties
+        teams_of_signs.append({sign.team_slug, *(party.team_slug for party in parties)} - {""})
     return teams_of_signs

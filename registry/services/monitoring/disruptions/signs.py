@@ -37,6 +37,8 @@ class Sign:
     """The parties whose teams own it. Without any, all parties of the integration do."""
     team_slug: str = ""
     """The owner if there is no integration."""
+    remaining_problem: str = ""
+    """What is still wrong, although the outage has ended."""
     event_subject: str = ""
     event_data: dict[str, str] = field(default_factory=dict)
 

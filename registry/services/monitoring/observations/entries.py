@@ -97,7 +97,7 @@ def _announce(entries: Iterable[Entry]) -> None:
         if entry.integration_id and entry.state in (State.DIFFERENT, State.SILENT):
             by_integration[entry.integration_id].append(entry)
     integrations = Integration.objects.filter(pk__in=by_integration)
-    for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)["health"]):
+    for integration in integrations.annotate(health=select_health(ALL_ENVIRONMENTS)):
         readings = Health.parse(vars(integration)["health"]).readings
         _notify(integration, by_integration[integration.pk], readings)
 

@@ -38,6 +38,11 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
             state, text = State.FAILS, f"Silenced until {alert_state.routing.silenced_until:%-d %B, %H:%M} UTC"
         elif state == State.HOLDS and not receivers:
             state, text = State.NOT_SET_UP, "The design names no receiver"
+        title = ""
+        if state == State.FAILS and not verdict.is_installation_wide:
+            title = "Alerts wouldn't arrive as signed"
+        elif verdict.is_installation_wide and verdict.was_set_up:
+            title = text
         sentence = f"“{alert.label}” alerts {format_receivers(receivers)}"
         yield promise(
             sentence,
@@ -45,6 +50,7 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
             text,
             step,
             observed_at=alert_state.read_at,
+            title=title,
             is_installation_wide=verdict.is_installation_wide,
         )
     if evidence.unsigned_alerts and all(alert_state.rule == states.LOADED for alert_state in evidence.alerts):

@@ -1,12 +1,16 @@
 """Loads what workers and services have stored. The number of queries doesn't grow with the integrations."""
 
-from collections.abc import Iterable
+import logging
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from datetime import datetime
+from typing import Any
 
-from django.db.models import Max, Q
+from django.db import OperationalError
+from django.db.models import F, JSONField, Max, Q
 from django.utils import timezone
 
+from registry.delivery import features
 from registry.design.record import DesignRecord
 from registry.formats.monitoring.subject import ServedVersion, Subject
 from registry.models import (
@@ -22,17 +26,26 @@ from registry.models import (
     Revision,
     SyntheticCheck,
 )
-from registry.models.live.instances import SILENT_AFTER
+from registry.models.live.instances import HAS_ENDED, SILENT_AFTER
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.messages import Consumption, RunningConsumers, load_consumption, load_running_consumers
+from registry.models.sql import Sql
 from registry.services.live import board, standing_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
 from registry.services.monitoring.alerting.states import AlertState, check_alerts, count_unsigned_alerts
 from registry.services.monitoring.files.histories import load_histories
 from registry.services.monitoring.files.punctuality import FileHistory, Terms
+from registry.services.monitoring.promises.promise import Kind
+from registry.services.monitoring.promises.queues import QUEUE
 from registry.support.page_paths import build_path
+from registry.telemetry.current import SDK, Reading
+
+logger = logging.getLogger(__name__)
+_COUNTED = Sql(
+    "jsonb_path_query_array({}, '$.keyvalue() ? (@.value.calls > 0).key')", "counters", output_field=JSONField()
+)
 
 
 @dataclass(slots=True)
@@ -42,10 +55,15 @@ class Evidence:
     release: Release
     uptake: board.Uptake = field(default_factory=board.Uptake)
     reported_at: datetime | None = None
+    was_last_report_of_service: bool = False
+    """False after a short script, and after a process that ended normally."""
+    counted_contracts: set[str] = field(default_factory=set)
+    called_contracts: set[str] = field(default_factory=set)
+    """Those of `counted_contracts` that a running instance of their consumer has called."""
     ignored_settings: set[str] = field(default_factory=set)
     differences: list[Observation] = field(default_factory=list)
     achievement: history.Achievement | None = None
-    are_calls_refused: bool = False
+    readings: list[Reading] = field(default_factory=list)
     alerts: list[AlertState] = field(default_factory=list)
     unsigned_alerts: int = 0
     checks: dict[str, SyntheticCheck] = field(default_factory=dict)
@@ -57,6 +75,8 @@ class Evidence:
     sources: list[DeadLetterSource] = field(default_factory=list)
     consumption: list[Consumption] = field(default_factory=list)
     consumers: RunningConsumers = field(default_factory=RunningConsumers)
+    unread_kinds: set[Kind] = field(default_factory=set)
+    """The kinds whose evidence couldn't be loaded."""
 
     @property
     def record(self) -> DesignRecord:
@@ -66,6 +86,17 @@ class Evidence:
     def environment(self) -> Environment:
         return self.release.environment
 
+    @property
+    def http_only_contracts(self) -> list[str]:
+        """The GraphQL contracts whose errors in an answer with status 200 aren't counted."""
+        from_telemetry = {reading.contract for reading in self.readings if reading.source != SDK}
+        names = []
+        for contract in self.record.contracts:
+            is_read = contract.reads_graphql and features.SETTINGS["graphql"][1] not in self.ignored_settings
+            if contract.traits.operation == "graphql" and (not is_read or contract.name in from_telemetry):
+                names.append(contract.name or "")
+        return names
+
     def build_path(self, page: str, *arguments: str) -> str:
         return f"{build_path(page, self.release.integration.slug, *arguments)}?environment={self.environment.slug}"
 
@@ -74,9 +105,29 @@ def load_evidence(integrations: Iterable[Integration], environment: Environment)
     """Return the evidence for each integration that the environment serves, by the integration's ID."""
     by_id = {release.integration_id: Evidence(release) for release in _load_releases(integrations, environment)}
     if by_id:
-        for add in (_add_instances, _add_calls, _add_alerts, _add_tests, _add_files, _add_topics):
-            add(by_id, environment)
+        _load(_add_instances, by_id, Kind.SETTINGS, Kind.SERVICE_LEVEL, Kind.PROGRESS)
+        _load(_add_calls, by_id, Kind.SETTINGS, Kind.SERVICE_LEVEL)
+        _load(_add_alerts, by_id, Kind.ALERT)
+        _load(_add_tests, by_id, Kind.SYNTHETIC_CHECK, Kind.SCENARIO)
+        _load(_add_files, by_id, Kind.FILE)
+        _load(_add_topics, by_id, Kind.TOPIC, Kind.DEDUPLICATION, Kind.PROGRESS)
     return by_id
+
+
+def _load(add: Callable[[dict[int, Evidence], Environment], None], by_id: dict[int, Evidence], *kinds: Kind) -> None:
+    """After an error, load each record alone, so that only the one that causes it lacks these kinds."""
+    first, *others = by_id.values()
+    try:
+        add(by_id, first.environment)
+    except OperationalError:
+        raise
+    except Exception:
+        if others:
+            for key, evidence in by_id.items():
+                _load(add, {key: evidence}, *kinds)
+        else:
+            logger.exception("The evidence of %s couldn't be loaded", first.release.integration.slug)
+            first.unread_kinds.update(kinds)
 
 
 def _load_releases(integrations: Iterable[Integration], environment: Environment) -> list[Release]:
@@ -100,31 +151,39 @@ def _add_instances(by_id: dict[int, Evidence], environment: Environment) -> None
         by_id[key].uptake = uptake
     reporting_ids = [key for key, evidence in by_id.items() if evidence.uptake.total]
     reports = InstanceReport.objects.filter(integration__in=reporting_ids, environment=environment)
-    clients = reports.values_list("integration", "instance__system__slug", "instance__features")
-    for key, system, known_features, reported_at in clients.annotate(last=Max("reported_at")).order_by("last"):
-        evidence = by_id[key]
-        evidence.reported_at = reported_at
-        if reported_at >= timezone.now() - SILENT_AFTER:
-            evidence.ignored_settings.update(evidence.release.list_ignored(system, known_features))
+    running_since = timezone.now() - SILENT_AFTER
+    clients: Any = reports.annotate(
+        counted=_COUNTED,
+        is_observed=Q(observed_at__isnull=False),
+        is_service=~HAS_ENDED & Q(instance__started_at__lt=F("reported_at") - SILENT_AFTER),
+        system=F("instance__system__slug"),
+    ).values("integration", "system", "instance__features", "counted", "is_observed", "is_service")
+    for client in clients.annotate(last_at=Max("reported_at")).order_by("last_at"):
+        evidence, system = by_id[client["integration"]], client["system"]
+        evidence.reported_at, evidence.was_last_report_of_service = client["last_at"], client["is_service"]
+        evidence.counted_contracts.update(client["counted"])
+        if client["last_at"] < running_since:
+            continue
+        evidence.ignored_settings.update(evidence.release.list_ignored(system, client["instance__features"]))
+        for contract in evidence.record.contracts:
+            is_caller = system in (contract.consumer or system, contract.through)
+            if is_caller and (client["is_observed"] or contract.name in client["counted"]):
+                evidence.called_contracts.add(contract.name or "")
 
 
 def _add_calls(by_id: dict[int, Evidence], environment: Environment) -> None:
     differences = Observation.objects.current().filter(state=Observation.State.DIFFERENT)
     for difference in differences.filter(integration__in=by_id, environment=environment):
         by_id[difference.integration_id or 0].differences.append(difference)
-    achievements = history.load_achievements(by_id, environment)
-    # Pages have selected the health in production together with the integration.
-    health = {key: vars(by_id[key].release.integration).get("health") for key in achievements}
-    if not environment.is_production or None in health.values():
-        health = dict(
-            Integration.objects.filter(pk__in=health).values_list("pk", select_health(environment.slug)["health"])
-        )
-    for key, achievement in achievements.items():
-        readings = Health.parse(health[key] or {}).readings
+    for key, achievement in history.load_achievements(by_id, environment).items():
         by_id[key].achievement = achievement
-        by_id[key].are_calls_refused = any(
-            reading.is_refused and reading.environment_id == environment.pk for reading in readings
-        )
+    # Pages have selected the health in production together with the integration.
+    health = {key: vars(evidence.release.integration).get("health") for key, evidence in by_id.items()}
+    if not environment.is_production or None in health.values():
+        health = dict(Integration.objects.filter(pk__in=health).values_list("pk", select_health(environment.slug)))
+    for key, selected in health.items():
+        readings = Health.parse(selected or {}).readings
+        by_id[key].readings = [reading for reading in readings if reading.environment_id == environment.pk]
 
 
 def _add_alerts(by_id: dict[int, Evidence], environment: Environment) -> None:
@@ -178,6 +237,6 @@ def _add_topics(by_id: dict[int, Evidence], environment: Environment) -> None:
     topics = {(brokers[row.broker_id], row.name): row for row in rows}
     # Several records can name one queue, and only one of them has its source.
     sources = DeadLetterSource.objects.filter(broker__in=brokers, is_active=True).select_related("broker")
-    candidates = list(sources.filter(Q(integration__in=by_id) | Q(place__in=names)))
+    candidates = list(sources.annotate(queue=QUEUE).filter(Q(integration__in=by_id) | Q(place__in=names)))
     for evidence in by_id.values():
         evidence.brokers, evidence.topics, evidence.sources = set(brokers.values()), topics, candidates

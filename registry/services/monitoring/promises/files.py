@@ -32,8 +32,16 @@ def _judge(history: FileHistory, evidence: Evidence) -> Promise:
     settled = [due_file for due_file in history.due_files if due_file.outcome != Outcome.AWAITED]
     last = (settled or history.due_files)[-1]
     judged = partial(
-        promise, STATES.get(last.outcome, State.NOT_KNOWN), history.describe(last), Step("See the deliveries", path)
+        promise,
+        STATES.get(last.outcome, State.NOT_KNOWN),
+        history.describe(last),
+        Step("See the deliveries", path),
+        subject=terms.contract,
+        since=last.due_at,
+        is_broken=last.outcome == Outcome.MISSING,
     )
+    if last.outcome == Outcome.MISSING:
+        judged = partial(judged, title=f"A file of {terms.contract} is missing")
     if last.arrival:
         return judged(last.arrival.source, last.arrival.at)
     if history.listed_at:

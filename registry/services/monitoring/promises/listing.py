@@ -1,5 +1,6 @@
 """Runs all checks of whether the promises of a signed record hold."""
 
+import logging
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import replace
@@ -12,6 +13,7 @@ from registry.models import Person
 from registry.services.monitoring.promises import (
     alerts,
     consumers,
+    design,
     files,
     progress,
     service_levels,
@@ -19,22 +21,22 @@ from registry.services.monitoring.promises import (
     testing,
     topics,
 )
+from registry.services.monitoring.promises.condition import INTERNAL_KINDS, Condition, to_condition
 from registry.services.monitoring.promises.evidence import Evidence
-from registry.services.monitoring.promises.promise import Kind, Promise, State
+from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 
-CHECKS = (
-    progress.check_progress,
-    files.check_deadlines,
-    settings.check_settings,
-    service_levels.check_service_levels,
-    alerts.check_alerts,
-    testing.check_synthetic_checks,
-    testing.check_results,
-    consumers.check_deduplication,
-    topics.check_topics,
-)
-INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
-"""Hidden from external users. They can't read all the evidence, so these promises would wrongly appear unmet."""
+logger = logging.getLogger(__name__)
+CHECKS = {
+    Kind.PROGRESS: ("Consumers", progress.check_progress),
+    Kind.FILE: ("Files", files.check_deadlines),
+    Kind.SETTINGS: ("Settings", settings.check_settings),
+    Kind.SERVICE_LEVEL: ("Service levels", service_levels.check_service_levels),
+    Kind.ALERT: ("Alerts", alerts.check_alerts),
+    Kind.SYNTHETIC_CHECK: ("Synthetic checks", testing.check_synthetic_checks),
+    Kind.SCENARIO: ("Tests", testing.check_results),
+    Kind.DEDUPLICATION: ("Duplicates", consumers.check_deduplication),
+    Kind.TOPIC: ("Topics", topics.check_topics),
+}
 PLURALS = {
     Kind.FILE: ("files", "arrived in time"),
     Kind.ALERT: ("alerts", "are loaded and routed as signed"),
@@ -44,16 +46,37 @@ PLURALS = {
     Kind.DEDUPLICATION: ("consumers", "skip duplicates"),
     Kind.PROGRESS: ("consumers", "process their messages"),
     Kind.TOPIC: ("topics", "exist as signed"),
-    Kind.DEAD_LETTER_QUEUE: ("dead-letter queues", "are watched"),
+    Kind.DEAD_LETTER_QUEUE: ("dead-letter queues", "are empty"),
 }
 
 
 def check_promises(record: DesignRecord, evidence: Evidence, now: datetime) -> list[Promise]:
     """Return the record's promises with their states, the worst first. Reads neither the database nor the clock."""
     promises: list[Promise] = []
-    for check in CHECKS:
-        promises += check(record, evidence, now)
+    for kind, (noun, check) in CHECKS.items():
+        if kind not in evidence.unread_kinds:
+            try:
+                promises += list(check(record, evidence, now))
+                continue
+            except Exception:
+                logger.exception("%s of %s couldn't be checked", noun, evidence.release.integration.slug)
+        promises.append(describe_error(kind, noun, evidence))
     return sorted(dict.fromkeys(promises), key=lambda promise: list(State).index(promise.state))
+
+
+def describe_error(kind: Kind, noun: str, evidence: Evidence) -> Promise:
+    step, title = Step("See the design", evidence.build_path("design")), f"{noun} couldn't be checked"
+    return Promise(kind, "overview", noun, State.NOT_KNOWN, "The registry's log has the error", step, title=title)
+
+
+def list_conditions(evidence: Evidence, promises: Iterable[Promise]) -> list[Condition]:
+    """Return the problems, and one condition for each kind that isn't set up."""
+    conditions: dict[tuple[Kind, str], Condition] = {}
+    for promise in promises:
+        if promise.is_problem or promise.is_installation_wide or promise.state == State.NOT_SET_UP:
+            condition = to_condition(promise, evidence.environment.pk)
+            conditions.setdefault((promise.kind, condition.title if promise.is_problem else ""), condition)
+    return [*conditions.values(), *design.judge_design(evidence)]
 
 
 def list_visible(evidence: Evidence, by: Person) -> list[Promise]:
@@ -62,12 +85,11 @@ def list_visible(evidence: Evidence, by: Person) -> list[Promise]:
 
 
 def fold(promises: Iterable[Promise]) -> list[Promise]:
-    """Merge the promises of a kind into one line if they hold, or have the same gap. Stuck groups keep their names."""
+    """Merge the promises of a kind into one line if they hold, or have the same gap."""
     groups = defaultdict(list)
     for promise in promises:
         gap = None if promise.state == State.HOLDS else (promise.evidence, promise.step)
-        stuck_consumer = promise.sentence if promise.is_stuck else ""
-        groups[promise.kind, promise.state, gap, stuck_consumer].append(promise)
+        groups[promise.kind, promise.state, gap, promise.title].append(promise)
     return [_combine(group) if len(group) > 1 else group[0] for group in groups.values()]
 
 

@@ -24,18 +24,19 @@ OTHER_CAUSE = "see the error in its log"
 
 def check_progress(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
     signed_groups = {topic.name: topic.consumer_groups for topic in record.topics}
-    by_sentence = defaultdict(list)
+    by_consumer = defaultdict(list)
     for postponement in evidence.consumers.postponements:
         topic, group = postponement.topic, postponement.group
         if postponement.stuck_seconds >= STUCK_AFTER_S or postponement.postponed_at > now - RECENT:
             subject = f"Group {group}" if group in signed_groups.get(topic, ()) else "A consumer"
             place = topic if topic in signed_groups else "a topic that isn't in the record"
-            by_sentence[f"{subject} processes {place}"].append(postponement)
-    for sentence in sorted(by_sentence):
-        yield _judge(sentence, by_sentence[sentence], evidence)
+            by_consumer[subject, place].append(postponement)
+    for subject, place in sorted(by_consumer):
+        yield _judge(subject, place, by_consumer[subject, place], evidence)
 
 
-def _judge(sentence: str, postponements: list[Postponement], evidence: Evidence) -> Promise:
+def _judge(subject: str, place: str, postponements: list[Postponement], evidence: Evidence) -> Promise:
+    sentence = f"{subject} processes {place}"
     longest = max(postponements, key=lambda postponement: postponement.stuck_seconds)
     step = Step("See the instances", evidence.build_path("live"))
     promise = partial(
@@ -47,4 +48,9 @@ def _judge(sentence: str, postponements: list[Postponement], evidence: Evidence)
     minutes = longest.stuck_seconds // 60
     duration = format_count(minutes, "minute") if minutes else format_count(longest.stuck_seconds, "second")
     cause = CAUSES.get(longest.stuck_on, OTHER_CAUSE)
-    return promise(State.FAILS, f"Stuck for {duration} in {format_count(stuck_count, 'instance')}: {cause}")
+    return promise(
+        State.FAILS,
+        f"Stuck for {duration} in {format_count(stuck_count, 'instance')}: {cause}",
+        title=f"{subject} is stuck on {place}",
+        is_broken=True,
+    )

@@ -1,6 +1,6 @@
 """One statement of a signed record, with what is known about it."""
 
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, dataclass
 from datetime import datetime
 from enum import StrEnum
 from typing import NamedTuple
@@ -27,6 +27,15 @@ class Kind(StrEnum):
     FILE = "file"
     TOPIC = "topic"
     DEAD_LETTER_QUEUE = "dead_letter_queue"
+    # The following kinds are conditions that no statement of a record promises.
+    CALLS = "calls"
+    FIRING_ALERT = "firing_alert"
+    OVERRIDE = "override"
+    DIFFERENCE = "difference"
+    SYMPTOM = "symptom"
+    MUTATIONS = "mutations"
+    GRAPHQL_ERRORS = "graphql_errors"
+    JUDGEMENT = "judgement"
 
 
 class Step(NamedTuple):
@@ -46,9 +55,22 @@ class Promise:
     """What closes the gap. If it holds: where the details are."""
     source: str = ""
     observed_at: datetime | None = None
+    _: KW_ONLY
+    title: str = ""
+    """What is wrong, if the evidence alone doesn't say it. A promise that is not known is only a problem with one."""
+    subject: str = ""
+    """The contract or topic, if it is about only one."""
+    since: datetime | None = None
+    is_broken: bool = False
+    is_told_elsewhere: bool = False
+    """Whether its cause is a problem of its own, such as an override."""
     is_installation_wide: bool = False
     """Whether the gap is a connection that all records lack, so that lists say it once."""
 
+    def __post_init__(self) -> None:
+        if self.state == State.HOLDS and not (self.source and self.observed_at):
+            raise ValueError("A promise only holds with an observation and its time.")
+
     @property
-    def is_stuck(self) -> bool:
-        return self.kind == Kind.PROGRESS and self.state == State.FAILS
+    def is_problem(self) -> bool:
+        return not self.is_told_elsewhere and (self.state == State.FAILS or bool(self.title))

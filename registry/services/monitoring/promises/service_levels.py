@@ -6,15 +6,18 @@ from decimal import ROUND_UP, Context, Decimal
 from functools import partial
 
 from registry.design.alerts.listing import format_decimal
+from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.durations import format_ms
+from registry.models.monitoring.health_points import BUDGET_WINDOW
 from registry.models.monitoring.history import Achievement
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
-from registry.telemetry.current import FEW_CALLS, SDK
+from registry.telemetry.current import FEW_CALLS, SDK, Reading
 
 MAX_AGE = timedelta(minutes=10)
+TITLES = {"latency": "Calls are slower than signed", "errors": "More calls have failed than signed"}
 
 
 def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
@@ -29,9 +32,24 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
         if getattr(sla, name) is None:
             continue
         promise = partial(Promise, Kind.SERVICE_LEVEL, f"sla.{name}", sentence)
-        if achievement:
-            state, text = _judge(name, Decimal(getattr(sla, name)), evidence, achievement, now)
-            yield promise(state, text, charts, achievement.source, achievement.sampled_at)
+        level = Decimal(getattr(sla, name))
+        if reading := _find_failing_reading(name, level, evidence):
+            text = f"{reading.sentence} {reading.period}"
+            yield promise(State.FAILS, text, charts, reading.source, reading.ends_at, is_told_elsewhere=True)
+        elif achievement:
+            state, text = _judge(name, level, evidence, achievement, now)
+            if state == State.HOLDS and (doubt := _explain_doubt(name, evidence, now)):
+                state, text = State.NOT_KNOWN, f"{text}, but {doubt}"
+            kind = "latency" if name == "latency_p99_ms" else "errors"
+            yield promise(
+                state,
+                text,
+                charts,
+                achievement.source,
+                achievement.sampled_at,
+                title=TITLES[kind] if state == State.FAILS else "",
+                is_told_elsewhere=state == State.FAILS and any(entry.kind == kind for entry in evidence.differences),
+            )
         elif not any(contract.traits.is_call for contract in record.contracts):
             yield promise(
                 State.NOT_KNOWN, "Only calls are measured", Step("See the design", evidence.build_path("design"))
@@ -46,6 +64,38 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
             )
 
 
+def _find_failing_reading(name: str, level: Decimal, evidence: Evidence) -> Reading | None:
+    """An outage breaks a level at once. Otherwise only the error rate is judged by the current five minutes."""
+    if name == "latency_p99_ms":
+        return None
+    allowed_percent = float(100 - level if name == "availability_percent" else level)
+    for reading in evidence.readings:
+        if reading.is_refused or reading.open_breakers:
+            return reading
+        if reading.exceeds(allowed_percent) and (reading.is_broken or name == "error_rate_percent"):
+            return reading
+    return None
+
+
+def _explain_doubt(name: str, evidence: Evidence, now: datetime) -> str:
+    """Say which calls or failures the counts lack."""
+    counted = evidence.counted_contracts | {reading.contract for reading in evidence.readings if reading.source != SDK}
+    names = {contract.name or "" for contract in evidence.record.contracts if contract.traits.is_call}
+    if uncounted := sorted(names - counted):
+        return f"no call of {format_names(uncounted)} was counted lately"
+    if any(reading.may_hide_outage(now.timestamp()) for reading in evidence.readings):
+        return "the current calls aren't known"
+    if name != "latency_p99_ms" and evidence.http_only_contracts:
+        return f"only HTTP errors of {format_names(evidence.http_only_contracts)} are counted"
+    return ""
+
+
+def _describe_period(achievement: Achievement, longest: timedelta, words: str) -> str:
+    if achievement.sampled_at - achievement.counted_since >= longest:
+        return words
+    return f"since {achievement.counted_since:%-d %B, %H:%M} UTC"
+
+
 def _judge(name: str, level: Decimal, evidence: Evidence, achievement: Achievement, now: datetime) -> tuple[State, str]:
     if achievement.sampled_at < now - MAX_AGE:
         return State.NOT_KNOWN, "The calls are no longer counted"
@@ -54,11 +104,10 @@ def _judge(name: str, level: Decimal, evidence: Evidence, achievement: Achieveme
     if name == "latency_p99_ms":
         return _judge_latency(float(level), evidence, achievement)
     failed_percent = Decimal(100 * min(achievement.month_failed, achievement.month_calls)) / achievement.month_calls
-    text = f"{format_decimal(Context(prec=2, rounding=ROUND_UP).plus(failed_percent))} % failed in 30 days"
+    period = _describe_period(achievement, BUDGET_WINDOW, "in 30 days")
+    text = f"{format_decimal(Context(prec=2, rounding=ROUND_UP).plus(failed_percent))} % failed {period}"
     if failed_percent > (100 - level if name == "availability_percent" else level):
         return State.FAILS, text
-    if evidence.are_calls_refused:
-        return State.FAILS, "The provider refuses nearly all calls"
     if achievement.is_uncertain:
         return State.NOT_KNOWN, "Calls may have failed without being counted"
     return State.HOLDS, text
@@ -75,7 +124,8 @@ def _judge_latency(level_ms: float, evidence: Evidence, achievement: Achievement
     calls = achievement.last_day
     if calls is None or sum(calls.buckets) < FEW_CALLS:
         return State.NOT_KNOWN, "Too few calls were timed in the last day"
-    p99, text = calls.percentiles["p99_ms"], f"p99 {calls.latency_ranges['p99_ms']} in the last day"
+    period = _describe_period(achievement, timedelta(days=1), "in the last day")
+    p99, text = calls.percentiles["p99_ms"], f"p99 {calls.latency_ranges['p99_ms']} {period}"
     if p99.high <= level_ms:
         return State.HOLDS, text
     if p99.low >= level_ms and calls.source == SDK:

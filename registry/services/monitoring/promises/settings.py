@@ -12,13 +12,16 @@ from registry.design.record.message_retries import find_contract_with_retries, l
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 
+SILENT = "No instance reports any more"
 PARTS = {"timeouts": "timeouts", "retry": "retries", "circuit_breaker": "breaker", "rate_limit": "limits"}
 
 
 def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
     release, counts = evidence.release, evidence.uptake.counts
-    served = release.settings["contracts"].values()
-    names = [name for part, name in PARTS.items() if any(contract.get(part) for contract in served)]
+    served = release.settings["contracts"]
+    names = [name for part, name in PARTS.items() if any(contract.get(part) for contract in served.values())]
+    with_settings = {name for name, contract in served.items() if any(map(contract.get, PARTS))}
+    applied_by_code = {contract.name or "" for contract in record.contracts if not contract.traits.is_call}
     retried_topics = {topic.name or "" for topic in list_retried_topics(record)}
     if retried_topics:
         names.append("retries of messages")
@@ -35,30 +38,44 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     drift = next((difference for difference in evidence.differences if difference.kind in ("timeout", "load")), None)
     consumed_names = {consumption.topic for consumption in evidence.consumption}
     doubtful_topics = {topic.name or "" for topic in record.topics if find_contract_with_retries(record, topic)}
-    if release.override_id:
-        step = Step("See the override", details.path)
-        yield promise(State.FAILS, "An override replaces signed values", step, "Release", release.released_at)
-    elif wrong:
+    if wrong:
         yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")
     elif evidence.ignored_settings:
         yield reported(State.FAILS, f"An older SDK ignores {join_words(sorted(evidence.ignored_settings))}")
     elif doubtful_topics & consumed_names:
         step = Step("Set retries on the topic", evidence.build_path("design"))
         yield reported(State.FAILS, "Consumers don't apply a contract's retries to messages", step=step)
+    elif not running and evidence.was_last_report_of_service:
+        yield reported(State.NOT_KNOWN, SILENT, title=SILENT, since=evidence.reported_at)
+    elif release.override_id:
+        step, text = Step("See the override", details.path), "An override replaces signed values"
+        yield promise(State.FAILS, text, step, "Release", release.released_at, is_told_elsewhere=True)
     elif drift:
         step = Step("See the calls", f"{evidence.build_path('integration')}&show=observed#observed")
-        yield promise(State.FAILS, f"{drift.title}. Observed: {drift.observed}", step, "Telemetry", drift.started_at)
+        yield promise(
+            State.FAILS,
+            f"{drift.title}. Observed: {drift.observed}",
+            step,
+            "Telemetry",
+            drift.started_at,
+            is_told_elsewhere=True,
+        )
     elif not evidence.uptake.total:
         step = Step("Connect a service", evidence.build_path("connect"))
         yield promise(State.NOT_SET_UP, "No service reports its settings", step)
     elif not running:
-        yield reported(State.NOT_KNOWN, "No instance reports any more")
+        yield reported(State.NOT_KNOWN, SILENT)
     elif counts.get("on", 0) < running:
-        yield reported(State.NOT_KNOWN, f"Confirmed by {counts.get('on', 0):,} of {instances}")
+        title = "Instances don't say which settings they use" if counts.get("unknown") else ""
+        yield reported(State.NOT_KNOWN, f"Confirmed by {counts.get('on', 0):,} of {instances}", title=title)
     elif uncounted := (retried_topics | doubtful_topics) - consumed_names:
         yield reported(State.NOT_KNOWN, f"No consumer reports messages of {format_names(sorted(uncounted))}")
     elif silent_groups := _list_silent_groups(record, evidence):
         yield reported(State.NOT_KNOWN, f"No running instance reports messages for {format_names(silent_groups)}")
+    elif unseen := sorted(with_settings & applied_by_code):
+        yield reported(State.NOT_KNOWN, f"No SDK applies those of {format_names(unseen)}: the service's code has to")
+    elif unseen := sorted(with_settings - evidence.called_contracts):
+        yield reported(State.NOT_KNOWN, f"No running consumer has counted a call of {format_names(unseen)}")
     else:
         silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""
         yield reported(State.HOLDS, f"{running:,} of {instances}{silent}")

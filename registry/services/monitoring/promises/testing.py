@@ -30,7 +30,18 @@ def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: dateti
             yield promise(State.NOT_SET_UP, "No check was started", Step("Start the check", path))
         else:
             details = Step("See the check", f"{evidence.build_path('integration')}&show=checks#checks")
-            yield promise(*_judge_check(check, now), details, "Synthetic check", check.checked_at)
+            state, text = judge_check(check, now)
+            title = f"The check of {name} fails" if state == State.FAILS else ""
+            yield promise(
+                state,
+                text,
+                details,
+                "Synthetic check",
+                check.checked_at,
+                title=title,
+                subject=name,
+                is_broken=bool(title),
+            )
 
 
 def _promises_checks(record: DesignRecord, environment: Environment) -> bool:
@@ -45,7 +56,7 @@ def _promises_checks(record: DesignRecord, environment: Environment) -> bool:
     return False
 
 
-def _judge_check(check: SyntheticCheck, now: datetime) -> tuple[State, str]:
+def judge_check(check: SyntheticCheck, now: datetime) -> tuple[State, str]:
     if check.is_paused:
         return State.NOT_KNOWN, "Paused, because the served version lacks this contract"
     if not check.outcome:
@@ -73,9 +84,13 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
             yield promise(State.NOT_SET_UP, "No result was reported", report)
             continue
         reporter = standing.result.system or standing.result.person
-        reported = partial(promise, source=reporter.name if reporter else "", observed_at=standing.tested_at)
+        reported = partial(
+            promise, source=reporter.name if reporter else "Test results", observed_at=standing.tested_at
+        )
         if standing.result.outcome == ScenarioResult.Outcome.FAILED:
-            yield reported(State.FAILS, standing.result.detail or "The last run failed", details)
+            yield reported(
+                State.FAILS, standing.result.detail or "The last run failed", details, title=f"A test fails: {title}"
+            )
         elif not standing.is_current:
             yield reported(State.NOT_KNOWN, "The design has changed since the last run", report)
         elif standing.is_old(now):

@@ -9,13 +9,13 @@ from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
 from registry.models import DeadLetterSource
 from registry.services.monitoring.observations.topics import to_broker_topic
+from registry.services.monitoring.promises import queues
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.support.page_paths import build_path
 from registry.telemetry import differences
 
 MAX_TOPIC_AGE = timedelta(minutes=30)
-MAX_SOURCE_AGE = timedelta(minutes=5)
 
 
 def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
@@ -28,7 +28,7 @@ def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
 
 
 def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
-    promise = partial(Promise, Kind.TOPIC, "topics", f"Topic {topic.name}")
+    promise = partial(Promise, Kind.TOPIC, "topics", f"Topic {topic.name}", subject=topic.name or "")
     if not topic.broker:
         return promise(
             State.NOT_SET_UP,
@@ -45,11 +45,13 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
     if report is None or report.read_at < now - MAX_TOPIC_AGE:
         return read(State.NOT_KNOWN, "The broker hasn't been asked lately")
     if report.exists is None:
-        return read(State.NOT_KNOWN, "The broker can't be read")
+        return read(State.NOT_KNOWN, "The broker can't be read", title=f"The state of {topic.name} isn't known")
     actual, queue = to_broker_topic(report), differences.BrokerTopic(exists=True)
     # Further consumer groups may belong to other records, and the queue has a row of its own.
     if difference := next(differences.compare_topic(topic, actual, queue, actual.consumer_groups or ()), None):
-        return read(State.FAILS, f"{difference.title}: {difference.observed}")
+        is_listed = any((entry.kind, entry.subject) == (difference.kind, topic.name) for entry in evidence.differences)
+        title = f"The topic {topic.name} isn't as signed"
+        return read(State.FAILS, f"{difference.title}: {difference.observed}", title=title, is_told_elsewhere=is_listed)
     if unreported := differences.list_unreported(topic, actual, queue):
         return read(State.NOT_KNOWN, f"It exists, but the broker doesn't report its {join_words(unreported)}")
     return read(State.HOLDS, "")
@@ -66,11 +68,12 @@ def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
         )
     details = Step("See the queue", build_path("source", source.pk))
     read = partial(promise, step=details, source=f"Broker {source.broker.slug}", observed_at=source.looked_at)
-    if source.looked_at is None or source.looked_at < now - MAX_SOURCE_AGE:
-        return read(State.NOT_KNOWN, "The queue hasn't been read lately")
-    if source.trouble:
-        return read(State.FAILS, "The queue can't be read")
-    return read(State.HOLDS, "Messages are waiting" if source.open_since else "")
+    if condition := queues.judge_queue(vars(source)["queue"], now):
+        is_own = source.integration_id == evidence.release.integration_id
+        return read(condition.state, condition.title, title=condition.title, is_told_elsewhere=is_own)
+    if source.looked_at is None or vars(source)["queue"]["waiting"] is None:
+        return read(State.NOT_KNOWN, "Its messages haven't been counted yet")
+    return read(State.HOLDS, "")
 
 
 def _is_source_of(source: DeadLetterSource, topic: Topic, evidence: Evidence) -> bool:

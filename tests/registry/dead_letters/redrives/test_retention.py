@@ -13,7 +13,7 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending, settling
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person, RedriveJob
 from registry.models.dead_letters.letters import select_open_since
-from registry.services.monitoring import waiting_letters
+from registry.services.monitoring.promises.queues import QUEUE
 from tests import letters as factories
 from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import (
@@ -60,8 +60,8 @@ def count_waiting(source: DeadLetterSource, by: Person) -> list[int]:
     DeadLetterSource.objects.update(read_through_at=timezone.now(), open_since=select_open_since())
     assert source.integration
     return [
-        sum(waiting_letters.count_by_source(source.integration, source.broker.environment).values()),
-        sum(listed.opened for listed in waiting_sources.list_longest_waiting(by, limit=5)),
+        DeadLetterSource.objects.values_list(QUEUE, flat=True).get(pk=source.pk)["waiting"],
+        sum(listed.opened for listed in waiting_sources.select_longest_waiting(by)[:5]),
         source.letters.filter(statuses.build_condition("open")).count(),
         sum(source.groups.values_list("open_letters", flat=True)),
     ]

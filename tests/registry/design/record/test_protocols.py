@@ -14,7 +14,6 @@ PACKAGES = ("registry", "console", "api", "templates")
 OTHER_LISTS = {
     "registry/design/record/protocols.py": "the table",
     "registry/design/skeletons/__init__.py": "the contracts of a new record",
-    "console/problems/page.py": "the choices of a form",
     "console/authoring/new_integration.py": "kinds of records",
     "console/authoring/importing/matching.py": "words in the names of systems",
 }

@@ -1,0 +1,80 @@
+"""One thing that isn't fine, in the words that every page uses."""
+
+from dataclasses import KW_ONLY, dataclass
+from datetime import datetime
+
+from registry.models.monitoring.conditions import Level
+from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
+
+INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
+"""Promises that are hidden from external users, who can't read all their evidence."""
+LABELS = {
+    Kind.SETTINGS: "Other settings",
+    Kind.SERVICE_LEVEL: "Level missed",
+    Kind.ALERT: "Can't alert",
+    Kind.SYNTHETIC_CHECK: "Check fails",
+    Kind.PACT: "Pact fails",
+    Kind.SCENARIO: "Test fails",
+    Kind.PROGRESS: "Stuck",
+    Kind.FILE: "File late",
+    Kind.TOPIC: "Topic differs",
+    Kind.DEAD_LETTER_QUEUE: "Dead letters",
+}
+NOT_KNOWN = "Not known"
+
+
+@dataclass(frozen=True, slots=True)
+class Condition:
+    kind: Kind
+    level: Level
+    label: str
+    """Short enough for a badge."""
+    title: str
+    detail: str
+    step: Step
+    _: KW_ONLY
+    environment_id: int | None
+    subject: str = ""
+    since: datetime | None = None
+    is_internal: bool = False
+    is_installation_wide: bool = False
+
+    @property
+    def is_broken(self) -> bool:
+        return self.level == Level.BROKEN
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether the banner of its provider says it."""
+        return self.is_broken and self.kind == Kind.CALLS
+
+    @property
+    def is_problem(self) -> bool:
+        return self.level != Level.NOT_SET_UP and not self.is_installation_wide
+
+    @property
+    def state(self) -> State:
+        return State.NOT_KNOWN if self.level == Level.NOT_KNOWN else State.FAILS
+
+
+def to_condition(promise: Promise, environment_id: int) -> Condition:
+    """Convert a promise that is a problem, or isn't set up."""
+    level, label = Level.NOT_SET_UP, ""
+    if promise.state == State.FAILS:
+        level, label = Level.BROKEN if promise.is_broken else Level.ATTENTION, LABELS[promise.kind]
+    elif promise.is_problem:
+        level, label = Level.NOT_KNOWN, NOT_KNOWN
+    title = promise.title or promise.evidence
+    return Condition(
+        promise.kind,
+        level,
+        label,
+        title,
+        "" if promise.evidence in title else f"{promise.evidence.removesuffix('.')}.",
+        promise.step,
+        environment_id=environment_id,
+        subject=promise.subject,
+        since=promise.since,
+        is_internal=promise.kind in INTERNAL_KINDS,
+        is_installation_wide=promise.is_installation_wide,
+    )

@@ -1,0 +1,37 @@
+"""What is wrong with a served design itself: it repeats mutations, or differs from what was observed."""
+
+from collections.abc import Iterator
+from functools import partial
+
+from registry.design.record.repeats import repeats_mutations_by_accident
+from registry.models.monitoring.conditions import Level
+from registry.models.monitoring.observations import SYMPTOMS
+from registry.services.monitoring.promises.condition import Condition
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind, Step
+
+
+def judge_design(evidence: Evidence) -> Iterator[Condition]:
+    condition = partial(Condition, environment_id=evidence.environment.pk)
+    repair = Step("Repair the design", evidence.build_path("design") + "#contracts")
+    advice = "Sign “Retry queries, never mutations”."
+    for contract in evidence.record.contracts:
+        name = contract.name or ""
+        if repeats_mutations_by_accident(contract):
+            title = f"A mutation of {name} can run more than once"
+            yield condition(Kind.MUTATIONS, Level.ATTENTION, "Repeats writes", title, advice, repair, subject=name)
+        if name in evidence.http_only_contracts:
+            title = f"Only HTTP errors of {name} are counted"
+            yield condition(Kind.GRAPHQL_ERRORS, Level.NOT_SET_UP, "", title, "", repair, subject=name)
+    for entry in evidence.differences:
+        if not entry.is_accepted:
+            yield condition(
+                Kind.SYMPTOM if entry.kind in SYMPTOMS else Kind.DIFFERENCE,
+                Level.ATTENTION,
+                "Not as signed",
+                entry.title,
+                f"Signed: {entry.designed}. Observed: {entry.observed.rstrip('.')}.",
+                Step("See the difference", f"{evidence.build_path('integration')}&show=observed#observed"),
+                subject=entry.subject,
+                since=entry.started_at,
+            )
