@@ -14,11 +14,13 @@ from registry.models import Environment, Event, FileDelivery, Integration, Notic
 from registry.services.accounts import tokens
 from registry.services.monitoring import synthetic_checks, synthetic_runs
 from registry.services.monitoring.disruptions.announcing import announce
+from registry.services.monitoring.promises import storing
 from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import check_promises
 from server.launching.ports import find_free_port
 from tests.console.browsing import sign_in, text
 from tests.overviews.company import Company
+from tests.overviews.places import read_agreed
 from tests.overviews.transfers import build_contract, build_document, go_live
 from tests.registry.dead_letters.brokers import servers
 
@@ -161,3 +163,16 @@ def test_a_file_record_offers_nothing_that_only_calls_have(clearing, ada):
     pages.append(text(sign_in(ada).get("/integrations/clearing/live/")).replace('"tracing" : {}', ""))
     for page in pages:
         assert re.findall("(?i).{40}(?:breaker|tracing|p99|No service is connected|requests_total).{20}", page) == []
+
+
+def test_a_missing_file_is_broken_everywhere_without_waiting_for_its_turn(clearing, mallory, monkeypatch):
+    monkeypatch.setattr(storing, "IN_TURN", 0)
+    clearing.release()
+    states = []
+    for day, hour, is_delivered in ((1, 3, True), (2, 3.99, False), (2, 4.01, False), (2, 5, True), (3, 3, True)):
+        clearing.go_to(day, hour)
+        if is_delivered:
+            clearing.report()
+        storing.refresh()
+        states.append(read_agreed(mallory, "clearing", "alpha-team"))
+    assert states == ["quiet", "quiet", "broken", "attention", "quiet"]
