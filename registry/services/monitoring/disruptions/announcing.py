@@ -1,5 +1,6 @@
 """Compares what fails now with what was announced. Without anything to announce, the number of queries is fixed."""
 
+import logging
 from collections import defaultdict
 from collections.abc import Iterator
 from datetime import datetime, timedelta
@@ -9,13 +10,14 @@ from django.utils import timezone
 
 from registry.models import Disruption, DisruptionWatch, Person, sql
 from registry.services.audit import events
-from registry.services.monitoring.disruptions import calls, checks, files, messages, owners, queues
+from registry.services.monitoring.disruptions import calls, checks, files, messages, owners, planned_work, queues
 from registry.services.monitoring.disruptions.courses import Course
 from registry.services.monitoring.disruptions.messages import Message
 from registry.services.monitoring.disruptions.signs import Kind, State
 from registry.services.notifications.notices import notify
 from registry.telemetry.current import WINDOW_S
 
+logger = logging.getLogger(__name__)
 KINDS = (calls.KIND, checks.KIND, queues.KIND, files.KIND)
 LOCK = "SELECT pg_try_advisory_xact_lock(hashtext('announce disruptions')) AS is_locked"
 
@@ -26,13 +28,18 @@ def announce() -> None:
     if not sql.select(LOCK)[0].is_locked:
         return
     now = timezone.now()
-    courses = []
+    courses, read_kinds = [], []
     for kind in KINDS:
-        courses += _load_courses(kind, now)
+        try:
+            with transaction.atomic():
+                courses += _load_courses(kind, now)
+            read_kinds.append(kind.name)
+        except Exception:
+            logger.exception("The disruptions of %s couldn't be read", kind.name)
     for course in courses:
         course.advance(now)
     readers_by_message = _address_messages(_group_into_outages(courses, now), now)
-    _store([course.row for course in courses if not course.is_over(now)])
+    _store([course.row for course in courses if not course.is_over(now)], read_kinds)
     _record_events(courses)
     for message, readers in readers_by_message.items():
         notify(readers, message.kind, message.title, message.text, message.page)
@@ -78,6 +85,7 @@ def _address_messages(outages: list[list[Course]], now: datetime) -> dict[Messag
         return {}
     for course, people in zip(courses, owners.list_owners([course.sign for course in courses]), strict=True):
         course.owners = people
+    planned_work.add_explanations([course for course in courses if course.is_news])
     readers_by_message = defaultdict(list)
     for outage in eventful:
         for reader, message in (*_tell_failures(outage), *_tell_recoveries(outage, now)):
@@ -122,9 +130,9 @@ def _tell_recoveries(outage: list[Course], now: datetime) -> Iterator[tuple[Pers
             yield reader, message
 
 
-def _store(rows: list[Disruption]) -> None:
+def _store(rows: list[Disruption], read_kinds: list[str]) -> None:
     # During an upgrade, a newer worker may know further kinds.
-    own_rows = Disruption.objects.filter(kind__in=[kind.name for kind in KINDS])
+    own_rows = Disruption.objects.filter(kind__in=read_kinds)
     own_rows.exclude(pk__in=[row.pk for row in rows if row.pk]).delete()
     changing_fields = ("outage_started_at", "failed_at", "calm_since", "has_recovered", "is_backlog", "notified_ids")
     Disruption.objects.bulk_create(rows, update_conflicts=True, unique_fields=("id",), update_fields=changing_fields)

@@ -3,14 +3,17 @@
 from collections.abc import Collection, Iterator
 
 from django.db.models import Q
+from django.utils import timezone
 
 from registry.models import DisruptionWatch, SyntheticCheck
 from registry.services.monitoring import outages
 from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.promises import promise
+from registry.services.monitoring.promises.testing import judge_check
 from registry.support.page_paths import build_path
 from registry.telemetry.current import Reading
 
-_STATES: dict[str, State] = {SyntheticCheck.Outcome.FAILED: State.FAILING, SyntheticCheck.Outcome.PASSED: State.CALM}
+_STATES = {promise.State.FAILS: State.FAILING, promise.State.HOLDS: State.CALM}
 
 
 def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
@@ -21,9 +24,12 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
         [(check.integration, Reading(environment_id=check.environment_id, contract=check.contract)) for check in checks]
     )
     for check, caller in zip(checks, callers, strict=True):
+        state = _STATES.get(judge_check(check, timezone.now())[0], State.UNCLEAR)
+        if state is not State.FAILING and str(check.pk) not in keys:
+            continue
         yield Sign(
             key=str(check.pk),
-            state=_STATES.get(check.outcome, State.UNCLEAR),
+            state=state,
             observed_at=check.checked_at,
             environment=caller.environment,
             group=f"system/{caller.provider.slug}",

@@ -24,7 +24,8 @@ class Course:
     """Set if it has just begun or recovered."""
     is_news: bool = False
     owners: set[Person] = field(default_factory=set)
-    """Only loaded when there is something to tell."""
+    explanations: list[str] = field(default_factory=list)
+    """Signs of planned work. Like `owners`, only loaded when there is something to tell."""
 
     def advance(self, now: datetime) -> None:
         row, sign = self.row, self.sign

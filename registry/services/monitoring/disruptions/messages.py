@@ -18,7 +18,10 @@ class Message(NamedTuple):
 
 
 def describe_failure(courses: Sequence[Course], reader: Person) -> Message:
-    lines = {course: course.sign.problem for course in courses}
+    lines = {}
+    for course in courses:
+        explanations = [] if reader.is_external else course.explanations
+        lines[course] = " ".join([course.sign.problem, *explanations])
     return _build(courses[0].kind.failure_kind, courses[0].kind.title, lines, reader)
 
 
@@ -28,7 +31,10 @@ def describe_recovery(courses: Sequence[Course], reader: Person) -> Message | No
         return None
     lines = {course: "No recovery was seen." for course in courses if not course.row.has_recovered}
     title = "Partly recovered" if lines else "Recovered"
-    lines |= dict.fromkeys(recovered, f"It has worked for at least {CALM_MINUTES} minutes.")
+    if any(course.sign.remaining_problem for course in recovered):
+        title = "Better, but above the signed level"
+    for course in recovered:
+        lines[course] = course.sign.remaining_problem or f"It has worked for at least {CALM_MINUTES} minutes."
     return _build(recovered[0].kind.recovery_kind, title, lines, reader)
 
 

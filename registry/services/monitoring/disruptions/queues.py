@@ -3,9 +3,12 @@
 from collections.abc import Collection
 from datetime import timedelta
 
+from django.utils import timezone
+
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetterSource, DisruptionWatch
 from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.promises.queues import QUEUE, judge_queue
 from registry.support.page_paths import build_path
 
 
@@ -26,16 +29,16 @@ def read_signs(keys: Collection[str], watch: DisruptionWatch) -> list[Sign]:
         watch.counts[counter] = count
         if count > earlier_counts.get(counter, count):
             arrivals[row["pk"]] = count - earlier_counts[counter]
-    sources = sources.filter(pk__in=arrivals).select_related("integration", "team", "broker__environment")
+    sources = sources.filter(pk__in=arrivals).annotate(queue=QUEUE)
+    sources = sources.select_related("integration", "team", "broker__environment")
     return [_build_sign(source, arrivals[source.pk]) for source in sources.defer("integration__search_text")]
 
 
 def _build_sign(source: DeadLetterSource, arrived_count: int) -> Sign:
-    is_empty = source.open_since is None if source.reads else source.depth == 0
     state = State.UNCLEAR
     if arrived_count:
         state = State.FAILING
-    elif is_empty and not source.trouble:
+    elif judge_queue(vars(source)["queue"], timezone.now()) is None:
         state = State.CALM
     return Sign(
         key=str(source.pk),

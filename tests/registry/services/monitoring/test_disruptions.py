@@ -2,6 +2,7 @@
 
 import json
 from collections import Counter
+from dataclasses import replace
 from datetime import timedelta
 from random import Random
 
@@ -28,11 +29,12 @@ from registry.models import (
 from registry.outgoing.probes import Result
 from registry.services import outbox
 from registry.services.authoring import integrations, lifecycle
-from registry.services.live import instances
+from registry.services.live import instances, overrides
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import outages, synthetic_runs
 from registry.services.monitoring.disruptions import announcing
 from tests import landscape, letters, states
+from tests.alerting import versions
 from tests.console.browsing import sign_in
 from tests.queries import QueryLimit
 from tests.reporting import SLUG
@@ -239,7 +241,7 @@ def test_an_upgrade_tells_no_backlog(fleet, cora, good_minutes, silent_minutes):
 
 def test_a_check_shares_the_outage_and_has_to_pass_again_later(fleet, approved, catalog, cora):
     place = {"integration": approved, "environment": catalog.environments["production"], "contract": "payments-api"}
-    check = baker.make(SyntheticCheck, **place, due_at=fleet.now, started_by=cora)
+    check = baker.make(SyntheticCheck, **place, due_at=fleet.now + timedelta(minutes=20), started_by=cora)
     synthetic_runs._store(check, Result(1, "It answered 503."))
     fleet.run(1, GOOD)
     fleet.run(1, BAD)
@@ -307,7 +309,7 @@ def test_a_run_that_fails_is_made_up_for_once(fleet, cora, monkeypatch):
 
 def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, monkeypatch):
     monkeypatch.setattr(outages, "MAX_INTEGRATIONS", 1)
-    limit = QueryLimit(10 + 4 * len(announcing.KINDS), lookups=len(announcing.KINDS))
+    limit = QueryLimit(10 + 6 * len(announcing.KINDS), lookups=len(announcing.KINDS))
     for slugs in ((), ("refunds", "cards", "payouts")):
         for slug in slugs:
             approve(slug)
@@ -315,3 +317,30 @@ def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, mo
         with limit:
             announcing.announce()
     assert Disruption.objects.count() == 4
+
+
+def test_calls_above_the_signed_level_are_only_better(fleet, cora, ann, sign):
+    versions.approve(landscape.build_document(sla={"error_rate_percent": "0.1"}), ann, sign)
+    fleet.run(2, BAD)
+    fleet.run(16, (100, 4))
+    assert list_notices(cora) == [BROKEN, "Better, but above the signed level: Payment Service in Production"]
+    assert "calls failed. At most 0.1 % are signed." in list_notices(cora, "text")[1]
+    assert Event.objects.filter(kind="contract.recovered").count() == 1
+
+
+def test_only_colleagues_hear_why_a_breaker_is_forced_open(fleet, approved, catalog, oncall, cora, mia):
+    Person.objects.filter(pk=mia.pk).update(is_external=True)
+    patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
+    overrides.begin(approved, catalog.environments["production"], patch=patch, reason="Planned", minutes=30, by=oncall)
+    fleet.run(1, BAD)
+    assert ["Planned" in list_notices(person, "text")[0] for person in (cora, mia)] == [True, False]
+    assert "Planned" not in str(Event.objects.get(kind="contract.broken").details)
+
+
+def test_an_error_in_one_kind_stops_no_other_and_forgets_nothing(fleet, cora, monkeypatch):
+    kinds = announcing.KINDS
+    for name in ("files", "calls", ""):
+        damaged = [replace(kind, read=lambda *_: [][0]) if kind.name == name else kind for kind in kinds]
+        monkeypatch.setattr(announcing, "KINDS", damaged)
+        fleet.run(1, BAD)
+        assert list_notices(cora) == [BROKEN]
