@@ -9,6 +9,7 @@ from django.urls import reverse
 
 from console.forms.form_pages import Link
 from registry.access import permissions
+from registry.delivery.served_operations import list_served_operations
 from registry.inbox.problem_rows import name_outage
 from registry.models import Integration, Person
 from registry.services.monitoring.outages import Caller, Outage
@@ -97,7 +98,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         yield offer("Wait longer", "wait-longer", "Can't help, because the timeout is in the service's code.")
     elif reading.cause == "cut_off":
         yield offer("Wait longer", "wait-longer", "Helps if the provider is only slow.")
-    policies = (caller.settings, *caller.settings.get("operations", ()))
+    policies = (caller.settings, *list_served_operations(caller.settings))
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):
         yield offer("Stop retries", "stop-retries", "Each call will make only one attempt.")
     if _hits_own_limit(caller):

@@ -90,10 +90,11 @@ class Evidence:
     def http_only_contracts(self) -> list[str]:
         """The GraphQL contracts whose errors in an answer with status 200 aren't counted."""
         from_telemetry = {reading.contract for reading in self.readings if reading.source != SDK}
+        has_older_sdk = features.SETTINGS["graphql"][1] in self.ignored_settings
         names = []
         for contract in self.record.contracts:
-            is_read = contract.reads_graphql and features.SETTINGS["graphql"][1] not in self.ignored_settings
-            if contract.traits.operation == "graphql" and (not is_read or contract.name in from_telemetry):
+            is_read = contract.reads_graphql and not has_older_sdk and contract.name not in from_telemetry
+            if contract.traits.operation == "graphql" and not is_read:
                 names.append(contract.name or "")
         return names
 
