@@ -335,6 +335,7 @@ CELERY_WORKER_PREFETCH_MULTIPLIER = 1
 CELERY_BROKER_CONNECTION_RETRY_ON_STARTUP = True
 CELERY_BROKER_TRANSPORT_OPTIONS = {"visibility_timeout": 600, "global_keyprefix": "registry:"}
 CELERY_TASK_ALWAYS_EAGER = False
+OPEN_TASKS = "registry.inbox.announcing.iter_notice_keys"
 
 
 def schedule_every(seconds: float, task: str) -> dict[str, Any]:

@@ -5,6 +5,7 @@ A task can come to someone in many ways, such as a new role or a delegation. Rea
 
 import logging
 import time
+from collections.abc import Iterator
 from datetime import datetime, timedelta
 from urllib.parse import urlsplit
 
@@ -18,6 +19,7 @@ from registry.inbox.tasks import load_tasks
 from registry.models import Disruption, InboxWatch, Notice, Person
 from registry.services import mail_batches
 from registry.services.notifications.notices import PAGE
+from registry.support.page_paths import build_path
 
 log = logging.getLogger(__name__)
 
@@ -48,6 +50,20 @@ def announce() -> None:
             return
 
 
+def iter_notice_keys(person: Person) -> Iterator[tuple[str, str]]:
+    """Yield the kind and URL of the notices that announce this person's tasks, and each kind without a URL."""
+    for task in _load_visible_tasks(person):
+        yield f"{task_mails.KIND_PREFIX}{task.kind}", task.url
+        yield f"{task_mails.KIND_PREFIX}{task.kind}", ""
+        yield f"{task_mails.KIND_PREFIX}more", build_path("home")
+
+
+def _load_visible_tasks(person: Person) -> list[Task]:
+    with scoping.Scope().activate():
+        scoping.admit(person)
+        return load_tasks(person)
+
+
 @transaction.atomic
 def _look(watch_id: int) -> None:
     watches = InboxWatch.objects.select_for_update(skip_locked=True, of=("self",)).select_related("person")
@@ -55,9 +71,7 @@ def _look(watch_id: int) -> None:
     if watch is None:
         return
     now = timezone.now()
-    with scoping.Scope().activate():
-        scoping.admit(watch.person)
-        tasks = {task.key: task for task in load_tasks(watch.person)}
+    tasks = {task.key: task for task in _load_visible_tasks(watch.person)}
     new_tasks = [task for key, task in tasks.items() if key not in watch.known_tasks]
     if new_tasks and not watch.is_backlog:
         task_mails.send(watch.person, _drop_announced(new_tasks, watch.person, since=watch.looked_at - NOTICE_LEAD))

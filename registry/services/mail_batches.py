@@ -10,7 +10,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from registry.models import Integration, Notice, OutboxMessage, Person
-from registry.services import briefings, recipients
+from registry.services import briefings, open_requests, recipients
 from registry.support.page_paths import find_integration_slug
 
 BURST = "burst"
@@ -34,6 +34,25 @@ NEWS_KINDS = (
     "description.",
 )
 """The beginnings of the kinds that ask nothing of their reader. All others are mailed at once."""
+URGENT_KINDS = (
+    "contract.broken",
+    "task.outage",
+    "override.ending",
+    "redrive.needs_",
+    "task.decide_redrive",
+    "redrive.unattended",
+    "check.failed",
+    "file.late",
+    "release.rolled_back",
+    "source.letters_arrived",
+    "task.dead_letters",
+    *open_requests.SIGN_REQUESTS,
+    "task.",
+    "integration.retirement_requested",
+    "reorganisation.requested",
+    "review.changes_requested",
+)
+"""The beginnings of the kinds that come first in an e-mail, in their order."""
 
 
 def is_prompt(person: Person, kind: str) -> bool:
@@ -110,10 +129,11 @@ def gather(message: OutboxMessage) -> bool:
 
 
 def keep_permitted(message: OutboxMessage) -> bool:
-    """Take out what its reader may no longer get. If nothing is left, delete the message and return False."""
+    """Take out what its reader may no longer get, or needn't do. If nothing is left, delete it and return False."""
     keys = message.payload.get("notices", ())
     notices = Notice.objects.filter(pk__in=keys).prefetch_related("person")
     permitted = [notice for notice in notices if recipients.may_be_mailed(notice, message.payload["to"])]
+    permitted = open_requests.keep_open(permitted)
     if len(permitted) == len(keys):
         return True
     payloads = build_payloads(permitted)
@@ -125,9 +145,16 @@ def keep_permitted(message: OutboxMessage) -> bool:
     return True
 
 
+def _rank(kind: str) -> int:
+    for position, beginning in enumerate(URGENT_KINDS):
+        if kind.startswith(beginning):
+            return position
+    return len(URGENT_KINDS) + kind.startswith(NEWS_KINDS)
+
+
 def _merge(payloads: list[dict[str, Any]]) -> dict[str, Any]:
-    """Requests come before news. After the first ones, each has only its subject and its link."""
-    mails = sorted(payloads, key=lambda mail: mail["kind"].startswith(NEWS_KINDS))
+    """The most urgent gives the subject. After the first ones, each has only its subject and its link."""
+    mails = sorted(payloads, key=lambda mail: _rank(mail["kind"]))
     sections = [f"{mail['subject']}\n\n{mail['text']}" for mail in mails[:MAX_IN_FULL]]
     subjects_by_link: dict[str, list[str]] = {}
     for mail in mails[MAX_IN_FULL:]:

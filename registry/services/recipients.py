@@ -1,15 +1,12 @@
 """Whether someone may still be mailed a notice. Their rights can change while the e-mail waits."""
 
 from collections.abc import Callable, Collection
-from urllib.parse import urlsplit
 
 from allauth.socialaccount.models import SocialAccount
 
 from registry.access import permissions, scoping
-from registry.models import Notice, Person, Review, filter_by_permission
-from registry.support.page_paths import find_change_set_key, find_integration_slug
+from registry.models import Notice, Person, filter_by_permission
 
-SIGN_REQUESTS = ("review.opened", "review.reminded")
 RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
     "change_set.proposed": permissions.may_edit,
     "redrive.needs_approval": lambda person: permissions.may_redrive(person) or permissions.may_release(person),
@@ -26,7 +23,7 @@ RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
     "task.submit_change_set": permissions.may_edit,
     "webhook.gone": permissions.may_manage_catalog,
 }
-"""The permission that a recipient needs, by kind of notice. Requests to sign are checked separately."""
+"""The permission that a recipient needs, by kind of notice. `open_requests` checks those to sign."""
 HOW_TO_JOIN = (
     "You have to set up your account before you can open the link below. To do that, follow the link in the e-mail "
     "“Integration registry: Set up your account”. If you can't find that e-mail, or its link has expired, ask "
@@ -38,8 +35,6 @@ def may_be_mailed(notice: Notice, address: str) -> bool:
     person = notice.person
     if not person.is_active or person.email != address or not scoping.is_visible(notice, person):
         return False
-    if notice.kind in SIGN_REQUESTS:
-        return not _is_unable_to_sign(person, urlsplit(notice.url).path)
     if notice.kind.startswith("task.") and not permissions.may_change(person):
         return False
     return RIGHTS_BY_KIND.get(notice.kind, permissions.may_read)(person)
@@ -59,11 +54,3 @@ def explain_invitation(notice_ids: Collection[int]) -> str:
 
 def _is_only_invited(person: Person) -> bool:
     return not person.has_usable_password() and not SocialAccount.objects.filter(user=person).exists()
-
-
-def _is_unable_to_sign(person: Person, page: str) -> bool:
-    if change_set := find_change_set_key(page):
-        reviews = Review.objects.open().filter(change_set_entry__change_set=change_set)
-    else:
-        reviews = Review.objects.open().filter(integration__slug=find_integration_slug(page) or "")
-    return reviews.exists() and not reviews.waiting_for(person).exists()

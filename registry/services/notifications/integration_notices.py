@@ -28,7 +28,7 @@ def notify_rolled_back(release: Release, withdrawn: Revision, *, is_automatic: b
     environment = release.environment.name
     old_version, new_version = withdrawn.version, release.revision.version
     by = release.released_by
-    actor_name = by.name
+    actor_name, reason = by.name, release.reason or "No reason was given."
     people = find_responsible_people(integration) - {by}
     if is_automatic:
         actor_name = "The registry"
@@ -37,7 +37,7 @@ def notify_rolled_back(release: Release, withdrawn: Revision, *, is_automatic: b
         people,
         "release.rolled_back",
         f"Rolled back: {integration.name} in {environment} to {new_version}",
-        f"{actor_name} rolled {environment} back from {old_version} to {new_version}: {release.reason}",
+        f"{actor_name} rolled {environment} back from {old_version} to {new_version}: {reason}",
         build_path("live", integration.slug),
     )
 

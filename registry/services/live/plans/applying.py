@@ -189,9 +189,10 @@ def _finish_step(plan: Plan, release: Release) -> dict[str, Any]:
     """Update the override, rollout or schedule that the step is about. Return the details for its event."""
     step, before, after, by = plan.step, plan.before, plan.after, release.released_by
     actor = None if step.is_automatic else by
+    if before.revision and (step.action == Action.ROLL_BACK or release.revision.number < before.revision.number):
+        integration_notices.notify_rolled_back(release, before.revision, is_automatic=step.is_automatic)
     match step.action:
-        case Action.ROLL_BACK if before.revision:
-            integration_notices.notify_rolled_back(release, before.revision, is_automatic=step.is_automatic)
+        case Action.ROLL_BACK:
             return {"alert": step.alert} if step.alert else {}
         case Action.RUN_SCHEDULE if before.schedule:
             before.schedule.release = release
