@@ -11,10 +11,12 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import reads
-from bench.live.calls.__main__ import CONTRACT, LANGUAGES, TRACING, build_command, format_ratios, run_rounds
+from bench.live.calls.__main__ import CONTRACT, LANGUAGES, TRACING, format_ratios, run_rounds
+from bench.live.calls.earlier import build_command
+from server.places import PROJECT
 
 GOAL = 1.2
-SIZES_KB = (1, 8, 64)
+SIZES_KB = (1, 4, 64)
 OWN_SETTINGS = {"type": "query", "retry": CONTRACT["retry"], "timeouts": CONTRACT["timeouts"]}
 OPERATIONS = [OWN_SETTINGS | {"root_field": field} for field in ("orders", "report", "search")]
 
@@ -25,13 +27,14 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=9, help="measured rounds, after as many to warm up")
     parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     options = parser.parse_args()
-    text = "\n".join(report(options.languages, options.rounds))
+    with tempfile.TemporaryDirectory() as folder:
+        text = "\n".join(report(options.languages, options.rounds, Path(folder) / "classes"))
     print(text)
     if options.write:
         performance.write("bench.live.calls.queries", text, performance.DETAILS)
 
 
-def measure(language: str, size_kb: int, rounds: int) -> dict[str, list[tuple[float, ...]]]:
+def measure(language: str, size_kb: int, rounds: int, classes: Path) -> dict[str, list[tuple[float, ...]]]:
     """The last two times of a round are those of GraphQL, in `full` and `signed`."""
     ids = [f"order-{number:010}" for number in range(size_kb * 12)]
     fields = "".join(f"    field{number:05} {{ id }}\n" for number in range(size_kb * 30))
@@ -44,21 +47,23 @@ def measure(language: str, size_kb: int, rounds: int) -> dict[str, list[tuple[fl
         settings = [json.dumps({"contracts": {"api": contract}, "tracing": TRACING}) for contract in (rest, graphql)]
         body = json.dumps({"query": query, "variables": {"ids": ids}})
         variables = [f"BODY={body}", f"ANSWER={answer}", f"GRAPHQL_SETTINGS={settings[1]}"]
-        return run_rounds(["env", *variables, *build_command(language)], settings[0], rounds, url)
+        command = build_command(language, PROJECT / "sdk", classes)
+        return run_rounds(["env", *variables, *command], settings[0], rounds, url)
 
 
-def report(languages: list[str], rounds: int) -> Iterator[str]:
+def report(languages: list[str], rounds: int, classes: Path) -> Iterator[str]:
     yield "## GraphQL calls"
     yield f"\n`python -m bench.live.calls.queries`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
     yield "The processor time of a query that the SDK reads, as a multiple of the same call under a REST contract."
     yield "Request and answer each have about the stated size. A quarter of the request is variables, and the SDK has"
-    yield f"seen its document before. Medians of {rounds} rounds, with the middle half in brackets.\n"
+    yield f"seen its document before. Medians of {rounds} rounds, with the middle half in brackets."
+    yield "Java only uses its quick compiler.\n"
     yield "| client | size | `full` | `signed` |"
     yield "|---|---|---|---|"
     worst = {}
     for size_kb in SIZES_KB:
         for language in languages:
-            for client, times in measure(language, size_kb, rounds).items():
+            for client, times in measure(language, size_kb, rounds, classes).items():
                 ratios = [[row[column + 2] / row[column] for row in times] for column in (2, 3)]
                 worst[f"{client} at {size_kb} kB"] = max(map(statistics.median, ratios))
                 yield f"| {LANGUAGES[language]}, {client} | {size_kb} kB | {' | '.join(map(format_ratios, ratios))} |"

@@ -17,7 +17,8 @@ function selectGraphqlSettings(contract, method, url, body) {
   const sent = readRequest(method, url, body);
   /** @type {Operation} */
   const common = { pattern: ANY_PATH, retry: contract.retry, timeouts: contract.timeouts };
-  const matches = sent.flatMap((operation) => listMatches(contract, operation, common));
+  const matches = [];
+  for (const operation of sent) matches.push(...listMatches(contract, operation, common));
   const { name, retry, timeouts } = new Set(matches).size === 1 ? matches[0] : common;
   const isQuery = sent.length > 0 && sent.every(({ type }) => type === "query");
   const idempotent = isQuery && matches.every((match) => match.idempotent !== false && match.retry.maxRetries > 0);
@@ -42,9 +43,10 @@ function readRequest(method, url, body) {
     if (method === "GET" && !body) return [readOperation(Object.fromEntries(parameters), parameters)];
     if (method !== "POST" || Buffer.byteLength(body) > MAX_REQUEST_BYTES) return [];
     const json = typeof body === "string" ? body : decoder.decode(body);
-    const batch = [JSON.parse(json)].flat();
+    const request = JSON.parse(json);
+    const batch = Array.isArray(request) ? request : [request];
     // Of a repeated key, one server takes the first and another the last.
-    if (countOuterKeys(json) !== batch.flatMap(Object.keys).length) return [];
+    if (mayRepeatKeys(json) && countOuterKeys(json) !== batch.flatMap(Object.keys).length) return [];
     return batch.map((fields) => readOperation(fields, parameters));
   } catch {
     return [];
@@ -56,6 +58,11 @@ function listParameters(url) {
   const query = url.split("#")[0].slice(url.indexOf("?"));
   if (query.length > MAX_REQUEST_BYTES) throw new RangeError("the URL is too long");
   return [...new URLSearchParams(query)].filter(([name]) => CHOOSING_PARAMETER.test(name));
+}
+
+/** A quick search spares most requests the counting. @param {string} json */
+function mayRepeatKeys(json) {
+  return json.includes("u00") || ['query"', 'Name"'].some((end) => json.includes(end, json.indexOf(end) + 1));
 }
 
 /** @param {string} json */
