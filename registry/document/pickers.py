@@ -85,7 +85,7 @@ class Names:
                 known = list_graphql_operations(node.contract.stored)[:MAX_SUGGESTIONS]
                 # The line that adds settings understands real names. Their field holds the record's name.
                 return filter(
-                    None, (operation.graphql_title if node.block.prompt else operation.name for operation in known)
+                    None, (operation.name if node.is_value else operation.graphql_title for operation in known)
                 )
             return [operation.name for operation in node.contract.stored.operations if operation.name]
         if kind == "brokers":

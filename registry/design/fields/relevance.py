@@ -3,7 +3,7 @@
 import re
 
 from ..record.base import Part
-from ..record.contracts import Contract
+from ..record.contracts import Contract, Operation
 from ..record.monitoring import Monitoring
 from ..record.policy import EnvironmentPolicy, OperationPolicy, Policy, Retry
 from ..record.protocols import list_protocols
@@ -12,6 +12,7 @@ from ..record.sla import ServiceLevels
 _WITH_ERRORS = list_protocols(lambda traits: traits.has_error_table)
 _WITH_URLS = list_protocols(lambda traits: traits.schemes)
 _ALL_BUT_FILES = list_protocols(lambda traits: traits.operation != "file")
+_ALL_BUT_GRAPHQL = list_protocols(lambda traits: traits.operation != "graphql")
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "idempotency_header"): _WITH_URLS,
     (Contract, "expected_requests_per_minute"): _ALL_BUT_FILES,
@@ -22,7 +23,9 @@ APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Policy, "circuit_breaker"): _ALL_BUT_FILES,
     (EnvironmentPolicy, "circuit_breaker"): _ALL_BUT_FILES,
     (Policy, "operations"): _ALL_BUT_FILES,
-    (OperationPolicy, "path"): list_protocols(lambda traits: traits.operation != "graphql"),
+    (Operation, "method"): _ALL_BUT_GRAPHQL,
+    (Operation, "path"): _ALL_BUT_GRAPHQL,
+    (OperationPolicy, "path"): _ALL_BUT_GRAPHQL,
     (Monitoring, "tracing"): _ALL_BUT_FILES,
     (ServiceLevels, "latency_p99_ms"): _ALL_BUT_FILES,
     (Retry, "retry_on_statuses"): _WITH_ERRORS,

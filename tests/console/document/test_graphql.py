@@ -158,3 +158,15 @@ def test_each_code_of_a_status_is_pasted_and_filled_in_by_itself(catalog, ann):
     assert (locked.code, locked.action, late.code) == ("LOCKED", "retry_with_backoff", "LATE")
     assert gone.action and taken.action
     assert "services get the row that repeats least" in submit(client)
+
+
+@pytest.mark.slow
+def test_the_plain_forms_of_an_operation_and_its_settings_ask_for_no_path(catalog, ann):
+    policy = {"retry": RETRY, "operations": [{"operation": "find-card"}]}
+    start_with(ann, retries_only_queries=True, operations=[{"name": "find-card"}], policy=policy)
+    before = load_contract()
+    for pointer in ("operations[find-card]", "policy.operations[find-card]"):
+        block = PlainForm(ann, f"contracts[api].{pointer}")
+        assert block.status == 200 and not [name for name in block.fields if name.endswith(".path")]
+        block.save(act="done")
+    assert load_contract() == before

@@ -9,6 +9,7 @@ from registry.design.record import documents, pointers
 from registry.design.rules import check
 from registry.formats import importers
 from registry.formats.importers.updates import apply_update
+from tests.registry.formats.exporters.samples import export
 
 LOCKED = {"status": "409", "code": "LOCKED", "action": "retry_with_backoff"}
 DONE = {"status": "409", "code": "DONE", "action": "skip_as_duplicate"}
@@ -49,3 +50,9 @@ def test_imports_follow_the_codes():
     ]
     update = apply_update(current, build_document(DONE), build_document(noted))
     assert update.document["contracts"][0]["errors"] == [LOCKED, noted]
+
+
+def test_exports_keep_every_code():
+    record = build_record(LOCKED, DONE, TAKEN)
+    imported = importers.read(export("markdown", record), "a.md")
+    assert imported.document["contracts"][0]["errors"] == [LOCKED, DONE, TAKEN]
