@@ -1,26 +1,24 @@
-"""Compares the pages that show what is signed and running with those of release 0.8.0."""
+"""Compares the pages that show what is signed and running with those of release 0.9.0."""
 
 import argparse
 from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import fill_with_commit, measure_in_turns, start_visitor
+from bench.pages.visitors import extract_commit, fill_with_commit, measure_in_turns, start_visitor
 
 RELEASE_0_8 = "7daa370d"
-GOAL = 1.2
+RELEASE_0_9 = "b5553128"
+GOAL = 1.0
 PAGES = {
     "an overview with calls": "/integrations/orders-to-payments/",
     "an overview with topics": "/integrations/orders-to-loyalty/",
-    "an approved design": "/integrations/orders-to-payments/design/",
+    "Problems": "/problems/",
+    "the list": "/integrations/",
     "a team": "/teams/checkout/",
 }
-PREPARE = """
-from registry.demo.traffic import load_past_traffic
-from registry.services.monitoring.promises import storing
-load_past_traffic()
-storing.refresh()
-"""
+LOAD_TRAFFIC = "from registry.demo.traffic import load_past_traffic; load_past_traffic()"
+JUDGE = "from registry import tasks; tasks.check_promises()"
 MEASURE = """
 import logging, sys
 from django.db import connection
@@ -36,12 +34,50 @@ for path in sys.stdin:
     assert client.get(path.strip()).status_code == 200
     print(read_clock() - before, flush=True)
 """
+BREAK_ONE = """
+import os, time
+from django.conf import settings
+from django.db import connection
+from django.utils import timezone
+from bench.pages import load
+from registry.models import Judgement, LivePeriod, Person, StoredCondition, SyntheticCheck
+from registry.services.monitoring.promises import storing
+load.fill(int(os.environ["COUNT"]), lambda *_: None)
+started = time.monotonic()
+while Judgement.objects.count() < LivePeriod.objects.now().count():
+    storing.refresh()
+first_s = time.monotonic() - started
+connection.cursor().execute("ANALYZE")
+last, now = Judgement.objects.filter(environment__is_production=True).latest("judged_at"), timezone.now()
+SyntheticCheck.objects.create(integration=last.integration, environment=last.environment, contract="api",
+    outcome="failed", started_by=Person.objects.first(), started_at=now, due_at=now, checked_at=now, duration_ms=1)
+started = time.monotonic()
+storing.refresh()
+round_s = time.monotonic() - started
+assert StoredCondition.objects.get(level=0).integration == last.integration
+[pause_s] = [job["schedule"] for job in settings.CELERY_BEAT_SCHEDULE.values() if job["task"].endswith("promises")]
+print(f"a round of the worker takes {round_s:.1f} s, and finds a failed check that was last in line. One begins every "
+    f"{pause_s:.0f} s. Judging all {Judgement.objects.count():,} served versions takes {first_s:.0f} s.")
+"""
+
+
+def measure_at_scale(count: int, rounds: int) -> tuple[str, float]:
+    """Return a sentence on how soon a problem shows, and the ratio of *Problems*."""
+    with deploy() as site:
+        for command in ("migrate", "grant_app_role"):
+            site.run("manage.py", command)
+        sentence = site.run("manage.py", "shell", "--no-imports", "-c", BREAK_ONE, COUNT=str(count)).splitlines()[-1]
+        old_code = extract_commit(site, RELEASE_0_9)
+        site.run("manage.py", "shell", "--no-imports", "-c", JUDGE, code=old_code)
+        with start_visitor(site, MEASURE, old_code) as old, start_visitor(site, MEASURE) as new:
+            return sentence, measure_in_turns((old, "/problems/"), (new, "/problems/"), rounds)[1]
 
 
 def compare(rounds: int) -> dict[str, float]:
     with deploy() as site:
-        old_code = fill_with_commit(site, RELEASE_0_8)
-        site.run("manage.py", "shell", "--no-imports", "-c", PREPARE)
+        old_code = fill_with_commit(site, RELEASE_0_9)
+        site.run("manage.py", "shell", "--no-imports", "-c", f"{LOAD_TRAFFIC}; {JUDGE}", code=old_code)
+        site.run("manage.py", "shell", "--no-imports", "-c", JUDGE)
         with (
             start_visitor(site, MEASURE, old_code) as old,
             start_visitor(site, MEASURE) as new,
@@ -52,14 +88,17 @@ def compare(rounds: int) -> dict[str, float]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=31)
+    parser.add_argument("--integrations", type=int, default=10_000)
     parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
     ratios = compare(options.rounds)
+    size = f"{options.integrations:,} integrations"
+    sentence, ratios[f"Problems, with {size}"] = measure_at_scale(options.integrations, options.rounds)
     rows = "\n".join(f"| {name} | {ratio:.2f} |" for name, ratio in ratios.items())
     text = f"""## Signed and running
 
 `python -m bench.promises`, {datetime.now(UTC):%F}, on {machine.describe()}. Processor time of Python and PostgreSQL \
-as a multiple of that of release 0.8.0; medians of {options.rounds} rounds in turns, in the demo without Prometheus.
+as a multiple of that of release 0.9.0; medians of {options.rounds} rounds in turns, in the demo without Prometheus.
 
 | page | ratio |
 |---|---:|
@@ -67,8 +106,7 @@ as a multiple of that of release 0.8.0; medians of {options.rounds} rounds in tu
 
 {performance.name_misses(ratios, GOAL)}
 
-The overview reads seven kinds of evidence, each from its own tables. A profile spreads the extra time over those
-queries. Release 0.8.0 loaded its checks in a second request, which isn't counted here.
+With {size}, {sentence} Failing calls wait for no round.
 """
     print(text)
     if options.write:

@@ -60,7 +60,7 @@ def list_visits() -> list[Visit]:
         Visit("search, as one types", _lazy_url("search", q="ord"), part="jump-found"),
         Visit("problems", _lazy_url("problems")),
         Visit("problems, a lead's", _lazy_url("problems"), user="cora"),
-        Visit("problems, instances", _lazy_url("problems", source="instances")),
+        Visit("problems, conflicts", _lazy_url("problems", source="conflicts")),
         Visit("overview", _lazy_url("integration", full_slug)),
         Visit("document", _lazy_url("design", full_slug)),
         Visit("document, 42 contracts", _lazy_url("design", records.LARGE)),
