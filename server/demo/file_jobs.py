@@ -27,7 +27,7 @@ def keep_reporting(registry_url: str, token: str, slug: str) -> None:
             if arrived_at > now or arrived_at in reported_times:
                 continue
             body = {
-                "file_name": list_examples(definition["file_pattern"], due_at)[0],
+                "file_name": list_examples(definition["file_pattern"].replace("{supplier}", "greenfarms"), due_at)[0],
                 "arrived_at": arrived_at.isoformat(),
             }
             try:

@@ -57,8 +57,8 @@ class Loyalty:
         self.points.execute(schema())
         self.points.execute("CREATE TABLE IF NOT EXISTS points (customer text, points integer)")
         self.points.commit()
-        for name in (self.config["topic"], self.config["place"]):
-            self._make_group(name)
+        self._make_group(self.config["topic"], self.config["group"])
+        self._make_group(self.config["place"], "dead-letter-desk")
 
     def run(self) -> None:
         reported_at = time.monotonic()
@@ -126,9 +126,9 @@ class Loyalty:
             )
         return event
 
-    def _make_group(self, stream: str) -> None:
+    def _make_group(self, stream: str, group: str) -> None:
         try:
-            self.streams.xgroup_create(stream, self.config["group"], id="$", mkstream=True)
+            self.streams.xgroup_create(stream, group, id="$", mkstream=True)
         except redis.ResponseError as error:
             if "BUSYGROUP" not in str(error):
                 raise

@@ -31,7 +31,7 @@ class Command(RegistryCommand):
         if production is None or administrator is None:
             raise CommandError("The demo has no environment production, or no administrator.")
         server = TelemetryServer.objects.filter(environment=production).first()
-        stored: dict[str, Any] = {"silent_after_minutes": 1, "label_filter": LABEL_FILTER}
+        stored: dict[str, Any] = {"silent_after_minutes": 60, "label_filter": LABEL_FILTER}
         if server and server.label_filter != stored["label_filter"]:
             return  # somebody has connected a server of their own
         if server:
