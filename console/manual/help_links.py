@@ -48,7 +48,7 @@ ROUTES_BY_PAGE = {
     "services/connect.md": (f"{INTEGRATION}/live/connect/",),
     "services/install.md": ("/sdk/",),
     "services/generated-files.md": (f"{INTEGRATION}/libraries/",),
-    "on-call/outage.md": ("/problems/", "/live/", "/findings/"),
+    "on-call/problems.md": ("/problems/", "/live/", "/findings/"),
     "on-call/override.md": (f"{INTEGRATION}/live/override/", f"{INTEGRATION}/live/overrides/"),
     "on-call/override.md#quick-overrides": (
         f"{INTEGRATION}/live/stop-retries/",
