@@ -7,7 +7,7 @@ from typing import Any
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from console.catalog.dependencies import Dependency
+from console.catalog.dependencies import Dependency, list_dependencies
 from registry.design.quantities.plurals import join_words
 from registry.document.icons import render_icon
 from registry.formats.exporters.landscape import Agreement
@@ -106,14 +106,9 @@ class States:
 
     def _list_conditions(self, dependency: Dependency) -> list[Condition]:
         served_in = {None, *(environment.id for environment in dependency.agreement.environments)}
-        subjects = {"", dependency.name, *dependency.measured_contracts}
-        may_be_queued = dependency.is_message or not dependency.agreement.topics
-        conditions = []
-        for condition in self.situations[dependency.agreement.slug].conditions:
-            fits_kind = may_be_queued or condition.kind not in (Kind.DEAD_LETTER_QUEUE, Kind.PROGRESS)
-            if fits_kind and condition.subject in subjects and condition.environment_id in served_in:
-                conditions.append(condition)
-        return conditions
+        conditions = self.situations[dependency.agreement.slug].conditions
+        conditions = [condition for condition in conditions if condition.environment_id in served_in]
+        return [condition for condition in conditions if _concerns(condition, dependency)]
 
     def _list_readings(self, dependency: Dependency) -> list[Reading]:
         served_in = {environment.id for environment in dependency.agreement.environments}
@@ -122,6 +117,20 @@ class States:
         return [
             reading for reading in readings if reading.contract in contracts and reading.environment_id in served_in
         ]
+
+
+def _names(dependency: Dependency, subject: str) -> bool:
+    return subject in (dependency.name, *dependency.measured_contracts)
+
+
+def _concerns(condition: Condition, dependency: Dependency) -> bool:
+    """A condition about no contract or topic with a line shows on all of them, but not on the steps of a saga."""
+    agreement = dependency.agreement
+    if condition.subject and any(_names(other, condition.subject) for other in list_dependencies(agreement)):
+        return _names(dependency, condition.subject)
+    if condition.kind in (Kind.DEAD_LETTER_QUEUE, Kind.PROGRESS) and agreement.topics:
+        return dependency.is_message
+    return dependency.kind != "saga" or not (agreement.contracts or agreement.topics)
 
 
 def list_failing_callers(environment: str = "") -> list[outages.Caller]:

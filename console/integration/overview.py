@@ -28,7 +28,7 @@ from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.monitoring import paging
 from registry.services.monitoring.promises.evidence import Evidence, load_evidence
 from registry.services.monitoring.promises.listing import fold, list_conditions, list_visible
-from registry.services.monitoring.promises.promise import Promise, State
+from registry.services.monitoring.promises.promise import Kind, Promise, State
 from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
 from registry.services.traffic import load_traffic
 from registry.support.shortening import shorten
@@ -162,7 +162,9 @@ def _describe_promises(
     others = [promise for promise in promises if not promise.is_problem and not promise.is_installation_wide]
     lines = fold(promise for promise in others if shows_all or not promise.is_told_elsewhere)
     shared_gaps = list({promise.evidence: promise for promise in promises if promise.is_installation_wide}.values())
-    has_evidence = problems or situation.readings or any(promise.observed_at for promise in others)
+    # The whole installation shares the servers of alerts, so they don't show that this integration is connected.
+    is_observed = any(promise.observed_at for promise in others if promise.kind != Kind.ALERT)
+    has_evidence = problems or situation.readings or is_observed or any(gap.is_problem for gap in shared_gaps)
     if promises and not has_evidence and not shows_all:
         steps = {line.step.label: line.step for line in (*lines, *shared_gaps)}
         return {"first_steps": list(steps.values())}

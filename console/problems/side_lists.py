@@ -42,7 +42,7 @@ State = Observation.State
 LABELS = {
     "alerts": "Alerts",
     "overrides": "Overrides",
-    "differences": "Differs from its design",
+    "differences": "Differences from designs",
     "undesigned": "Without a design",
     "reviews": "Reviews that can't finish",
     "conflicts": "Design conflicts by cause",

@@ -14,6 +14,7 @@ from sdk_contract.provider import Provider, Reply
 
 from registry.dead_letters.connecting import depths, topic_settings
 from registry.models import Integration, Person, to_version
+from registry.services import promql
 from registry.services.accounts import tokens
 from registry.services.live import overrides
 from registry.services.live.instances import Counters
@@ -124,7 +125,7 @@ def test_each_broken_part_changes_exactly_its_promises(
         streams.delete(topic.name)
         assert (pass_time(), read_pages()) == ({"topic": "fails"}, "attention")
         streams.xadd(topic.name, {"order": 2})
-    assert pass_time(has_instance=False) == {"settings": "not_known", "service_level": "not_known"}
+    assert pass_time(has_instance=False) == dict.fromkeys(("settings", "service_level", "alert"), "not_known")
     assert read_pages() == "attention"
     assert pass_time(releases_behind=1) == {"settings": "fails"}
     assert read_pages() == "attention"
@@ -140,6 +141,18 @@ def test_each_broken_part_changes_exactly_its_promises(
     override = overrides.begin(integration, production, patch=patch, minutes=60, reason="Outage", by=oncall)
     assert (pass_time(), read_pages()) == ({"settings": "fails"}, "attention")
     overrides.end(override, by=oncall)
+
+    with monkeypatch.context() as patched:
+        send = promql._request
+
+        def refuse_rules(url, *arguments, **options):
+            return send(provider.url if "/rules" in url else url, *arguments, **options)
+
+        patched.setattr(promql, "_request", refuse_rules)
+        provider.default_reply = Reply(503)
+        monitoring.read()
+        assert find_gaps(production)["alert"] == "not_known"
+        provider.default_reply = Reply(200)
 
     monitoring.rules_file.write_text("groups: []")
     httpx.post(f"{monitoring.urls['prometheus']}/-/reload").raise_for_status()

@@ -38,7 +38,7 @@ class Running:
         self.company, self.reader, self.started_at = company, reader, timezone.now()
 
     def release(self, protocol="rest", *, slug=SLUG, error_percent="0.1", **fields):
-        contract = build_contract(protocol, "alpha", "beta", policy={"timeouts": {"connect_ms": 500}}, **fields)
+        contract = build_contract(protocol, "alpha", "beta", policy={"timeouts": {"connect_ms": 500}}) | fields
         testing = {"scenarios": [{"title": "It works", "kind": "happy", "expected": "An order"}]}
         go_live(
             self.company, slug, build_document(contract, sla={"error_rate_percent": error_percent}, testing=testing)
@@ -212,3 +212,13 @@ def test_a_problem_belongs_to_the_teams_of_the_served_version_and_ends_with_it(r
     running.company.retire(SLUG)
     storing.refresh()
     assert not StoredCondition.objects.exists()
+
+
+def test_repeated_mutations_are_a_problem_until_they_are_repaired(running):
+    retry = {"max_retries": 2, "base_delay_ms": 100, "retry_on_statuses": [502]}
+    policy = {"retry": retry, "operations": [{"operation": "search", "path": "/graphql", "idempotent": True}]}
+    running.release("graphql", policy=policy)
+    assert running.read_all() == "attention"
+    assert f"A mutation of {CONTRACT} can run more than once" in running.read("/problems/")
+    running.release("graphql", policy={"retry": retry}, retries_only_queries=True)
+    assert running.read_all() == "quiet"

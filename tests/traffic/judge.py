@@ -91,7 +91,7 @@ class Judge:
             assert outages == []
             return
         assert sorted(outage.provider.slug for outage in outages) == FAILING_PROVIDERS
-        other_problems = {row.title for row in problems.context["rows"] if not row.finding}
+        other_problems = {row.name for row in problems.context["rows"]}
         assert other_problems <= self.list_possible_problems()
         for outage in outages:
             assert outage.causes[0].startswith(CAUSES[phase][outage.provider.slug in GRPC_PROVIDERS]), outage
@@ -103,14 +103,14 @@ class Judge:
             assert sentence in overview and sentence in text(problems) and "calls match" not in overview
             current_part = overview.partition("The settings against the measured calls")[0]
             # The signed availability is judged over 30 days, and says so.
-            current_part = re.sub(r"[\d.]+ % (available|failed in 30 days)", "", current_part)
+            current_part = re.sub(r"[\d.]+ % (available|failed in 30 days|failed since)", "", current_part)
             assert set(re.findall(r"[\d.]+ %", current_part)) == set(re.findall(r"[\d.]+ %", sentence))
 
     def list_possible_problems(self):
         """On a busy machine, some calls of the healthy provider really time out."""
         _, failures = self.count(("go", ALWAYS_HEALTHY), 0, 60 * self.minute)
         if failures:
-            return {f"Error level missed: go-to-{ALWAYS_HEALTHY}"}
+            return {f"go-to-{ALWAYS_HEALTHY}"}
         return set()
 
     def check_chart(self, person, pair):

@@ -200,3 +200,18 @@
   test: tests/registry/design/test_merged_order.py::test_no_order_that_a_side_decided_is_lost_without_a_question
   wrong_until: 0.9.0
   differences: []
+
+- reason: Settings and service levels held without a counted call of that contract, or with uncounted GraphQL errors.
+  test: tests/overviews/test_one_answer.py::test_only_what_was_observed_is_met
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: An error rate held while the current calls failed more often than signed.
+  test: tests/overviews/test_one_answer.py::test_the_signed_level_counts_without_a_worker
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: A queue with dead letters held, and so did an alert without input. A removed rule counted as not set up.
+  test: tests/alerting/test_promises.py::test_each_broken_part_changes_exactly_its_promises
+  wrong_until: 0.9.0
+  differences: []

@@ -13,7 +13,6 @@ from registry.services.monitoring.observations.silence import PROTOCOLS
 from registry.telemetry.current import WINDOW_S, Doubt, Reading, add_up
 from registry.telemetry.pair_states import PairState, read_pairs
 
-VANISHED_LISTED_S = 86_400
 _FIELDS = [field.name for field in fields(Reading)]
 Parts = Mapping[str, list[Selector]]
 
@@ -40,12 +39,9 @@ class ServerState:
     def find_concern(self, reading: Reading) -> str:
         if reading.is_failing:
             return "failing"
-        if reading.doubt in ("", Doubt.SAMPLED) or self._is_long_gone(reading):
-            return "some" if reading.has_enough_failures else ""
-        return "unknown"
-
-    def _is_long_gone(self, reading: Reading) -> bool:
-        return reading.doubt == Doubt.VANISHED and reading.ends_s < self.now_s - VANISHED_LISTED_S
+        if reading.may_hide_outage(self.now_s):
+            return "unknown"
+        return "some" if reading.has_enough_failures else ""
 
     def _read_source(self, source: str, selectors: list[Selector]) -> Reading:
         if source in self.unread_sources:

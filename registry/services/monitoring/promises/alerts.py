@@ -4,7 +4,9 @@ from collections.abc import Iterator
 from datetime import datetime
 from functools import partial
 
+from registry.design.alerts.listing import Alert
 from registry.design.alerts.routes import format_receivers
+from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.services.monitoring.alerting import states
@@ -38,6 +40,8 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
             state, text = State.FAILS, f"Silenced until {alert_state.routing.silenced_until:%-d %B, %H:%M} UTC"
         elif state == State.HOLDS and not receivers:
             state, text = State.NOT_SET_UP, "The design names no receiver"
+        elif state == State.HOLDS and (source := _name_missing_source(alert, evidence)):
+            state, text = State.NOT_KNOWN, f"Loaded, but it can't fire while {source}"
         title = ""
         if state == State.FAILS and not verdict.is_installation_wide:
             title = "Alerts wouldn't arrive as signed"
@@ -56,3 +60,11 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
     if evidence.unsigned_alerts and all(alert_state.rule == states.LOADED for alert_state in evidence.alerts):
         text = f"Prometheus still has {format_count(evidence.unsigned_alerts, 'alert')} of another version"
         yield promise("Only the signed alerts fire", State.FAILS, text, update, observed_at=evidence.alerts[0].read_at)
+
+
+def _name_missing_source(alert: Alert, evidence: Evidence) -> str:
+    if alert.signal is SYNTHETIC_CHECK:
+        return "" if evidence.checks else "no check runs"
+    if alert.is_about_calls or alert.signal is SIGNALS["circuit_open"]:
+        return "" if evidence.readings or evidence.called_contracts else "no calls are reported"
+    return ""

@@ -6,9 +6,12 @@ from functools import partial
 from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.observations import SYMPTOMS
+from registry.services.monitoring.promises import service_levels
 from registry.services.monitoring.promises.condition import Condition
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Step
+
+TITLES = service_levels.TITLES | {"timeout": "The slowest calls take longer than the signed timeout"}
 
 
 def judge_design(evidence: Evidence) -> Iterator[Condition]:
@@ -29,7 +32,7 @@ def judge_design(evidence: Evidence) -> Iterator[Condition]:
                 Kind.SYMPTOM if entry.kind in SYMPTOMS else Kind.DIFFERENCE,
                 Level.ATTENTION,
                 "Not as signed",
-                entry.title,
+                TITLES.get(entry.kind, entry.title),
                 f"Signed: {entry.designed}. Observed: {entry.observed.rstrip('.')}.",
                 Step("See the difference", f"{evidence.build_path('integration')}&show=observed#observed"),
                 subject=entry.subject,

@@ -60,7 +60,8 @@ def judge_alert(alert: Alert, readings: list[Reading], path: str) -> Condition:
 
 
 def judge_override(override: Mapping[str, Any], integration_slug: str) -> Condition:
-    patches = override["patch"].get("contracts", {}).values()
+    contracts = override["patch"].get("contracts", {})
+    patches = contracts.values()
     effect = "replaces signed values"
     if any(patch.get("circuit_breaker", {}).get("forced") == "open" for patch in patches):
         effect = "holds the breaker open"
@@ -71,8 +72,9 @@ def judge_override(override: Mapping[str, Any], integration_slug: str) -> Condit
         Level.ATTENTION,
         "Overridden",
         f"An override {effect} until {datetime.fromisoformat(override['expires_at']):%-d %B, %H:%M} UTC",
-        override["reason"],
+        f"{override['reason'].removesuffix('.')}.",
         Step("See the override", build_path("override", integration_slug, override["id"])),
         environment_id=override["environment_id"],
+        subject=next(iter(contracts)) if len(contracts) == 1 else "",
         since=datetime.fromisoformat(override["begun_at"]),
     )

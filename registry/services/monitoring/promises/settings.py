@@ -72,7 +72,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.NOT_KNOWN, f"No consumer reports messages of {format_names(sorted(uncounted))}")
     elif silent_groups := _list_silent_groups(record, evidence):
         yield reported(State.NOT_KNOWN, f"No running instance reports messages for {format_names(silent_groups)}")
-    elif unseen := sorted(with_settings & applied_by_code):
+    elif unseen := sorted((with_settings & applied_by_code) - evidence.called_contracts):
         yield reported(State.NOT_KNOWN, f"No SDK applies those of {format_names(unseen)}: the service's code has to")
     elif unseen := sorted(with_settings - evidence.called_contracts):
         yield reported(State.NOT_KNOWN, f"No running consumer has counted a call of {format_names(unseen)}")
