@@ -150,7 +150,7 @@ def _apply_override(record: DesignRecord, evidence: Evidence | None) -> DesignRe
 
 
 def _explain_paging(integration: Integration, environment: Environment | None, evidence: Evidence | None) -> str:
-    if environment is None:
+    if environment is None or (evidence and Kind.ALERT in evidence.unread_kinds):
         return ""
     return paging.explain_doubt(evidence.alerts if evidence else paging.load_states(integration, environment))
 

@@ -12,7 +12,9 @@ from model_bakery import baker
 
 from registry import tasks
 from registry.brokers import BrokerMessage
+from registry.formats.monitoring.routing_tree import parse_routes
 from registry.models import (
+    Alertmanager,
     DeadLetterSource,
     Delivery,
     Disruption,
@@ -344,3 +346,17 @@ def test_an_error_in_one_kind_stops_no_other_and_forgets_nothing(fleet, cora, mo
         monkeypatch.setattr(announcing, "KINDS", damaged)
         fleet.run(1, BAD)
         assert list_notices(cora) == [BROKEN]
+
+
+@pytest.mark.parametrize(("silenced", "is_named"), [(SLUG, True), ("another", False)])
+def test_a_silence_of_the_integration_is_named(fleet, catalog, cora, silenced, is_named):
+    silences = [[[["integration", "=", silenced]], (fleet.now + timedelta(hours=1)).isoformat()]]
+    baker.make(
+        Alertmanager,
+        environment=catalog.environments["production"],
+        read_at=fleet.now,
+        silences=silences,
+        common_routes=parse_routes("{route: {receiver: none}, receivers: [{name: none}]}")[""],
+    )
+    fleet.run(1, BAD)
+    assert ("A silence mutes" in list_notices(cora, "text")[0]) == is_named
