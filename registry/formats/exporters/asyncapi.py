@@ -8,10 +8,12 @@ from registry.design.definitions.paths import PARAMETER
 from registry.design.definitions.proto import add_preamble
 from registry.design.record import DesignRecord
 from registry.design.record.base import spell_duration
-from registry.design.record.contracts import Contract
+from registry.design.record.contracts import Contract, Definition
 from registry.design.record.derived_values import list_effective_topics
+from registry.design.record.documents import dump
 from registry.design.record.events import Event
 from registry.design.record.topics import Topic
+from registry.design.record.websockets import CONNECTION_FIELDS
 
 from .base import to_identifier
 from .cloudevents import build_envelope_schema
@@ -67,6 +69,12 @@ def _describe_topic(topic: Topic) -> str:
         "Dead letters": topic.dead_letter,
     }
     return " ".join(f"{name}: {value}." for name, value in facts.items() if value)
+
+
+def _describe_connection(definition: Definition) -> dict[str, Any]:
+    """AsyncAPI has no fields for heartbeats, resumption or close codes."""
+    values = drop_empty(**{name: dump(getattr(definition, name)) for name in (*CONNECTION_FIELDS, "close_codes")})
+    return {"x-connection": values} if values else {}
 
 
 class _AsyncApiBuilder:
@@ -142,6 +150,7 @@ class _AsyncApiBuilder:
                 channels[address] = self.add_channel(contract.name, None, servers=servers, description=address)
             else:
                 channels[address] = self.add_channel(contract.name, address, servers=servers)
+            self.channels[channels[address]] |= _describe_connection(definition)
         for frame in definition.frames:
             name = to_identifier(frame.name)
             payload = frame.body_schema and self.schemas.build_reference(frame.body_schema, name)
@@ -150,7 +159,7 @@ class _AsyncApiBuilder:
                 channels[frame.channel],
                 name,
                 action,
-                drop_empty(name=frame.name, payload=payload),
+                drop_empty(name=frame.real_name or frame.name, payload=payload),
                 frame.example and parse_json(frame.example, name),
             )
 

@@ -12,11 +12,12 @@ from registry.design import quantities
 from registry.design.compatibility.documents import as_dict as as_dict
 from registry.design.compatibility.documents import as_list as as_list
 from registry.design.record import contracts
-from registry.design.record.base import Url
+from registry.design.record.base import Url, UrlOrHost
 from registry.support.names import transliterate
 
 MAX_CODE_LENGTH = 200_000
 _URL = TypeAdapter(Url)
+_BASE_URL = TypeAdapter(UrlOrHost)
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff]")
 
 
@@ -69,9 +70,9 @@ def to_prose(value: Any) -> str | None:
     return text[:20_000].strip() or None
 
 
-def to_url(value: Any) -> str | None:
+def to_url(value: Any, *, has_any_scheme: bool = False) -> str | None:
     try:
-        return _URL.validate_python(as_text(value).strip())
+        return (_BASE_URL if has_any_scheme else _URL).validate_python(as_text(value).strip())
     except ValidationError:
         return None
 

@@ -20,3 +20,9 @@
   differences:
     - 'sheet apiVersion* > *-to-van-tracker > document > topics > ? > producer: gone'
     - 'sheet apiVersion* > *-to-van-tracker > document > topics > ? > consumer_groups: gone'
+
+- reason: A WebSocket's address became an HTTP address. The served endpoint is the same for both.
+  test: tests/registry/formats/importers/descriptions/test_asyncapi.py::test_a_websocket_becomes_a_contract_of_frames
+  wrong_until: 0.9.0
+  differences:
+    - 'positions.asyncapi3.yaml > contracts > 0 > base_urls > 0 > url: "https://*" became "wss://*"'

@@ -10,6 +10,8 @@ from typing import Any
 from registry.design.definitions import routing
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import Definition, ExchangeType
+from registry.design.record.protocols import get_traits
+from registry.design.record.websockets import CONNECTION_FIELDS
 
 from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from ..coercion import (
@@ -34,7 +36,7 @@ from .purpose import extract_purpose
 from .schemas import Schemas
 from .servers import Servers, expand_url, read_servers
 
-SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
+SOCKET_PROTOCOLS = get_traits("websocket").schemes
 
 
 @dataclass(slots=True)
@@ -75,6 +77,7 @@ class _AsyncApiReader:
         self.frames: dict[str, dict[str, Any]] = {}
         self.sockets: list[Channel] = []
         self.contract_servers: set[str] = set()
+        self.imported_brokers: set[str] = set()
         self.amqp: list[dict[str, Any]] = []
         self.messages = Messages(self.value, self.app, options, self.schemas, self.report)
 
@@ -169,7 +172,7 @@ class _AsyncApiReader:
             if name in self.info:
                 self.report.note_skipped(("info", name), f"The {name} of an API is not part of a design record.")
         for name, server in self.get_servers().items():
-            if as_text(server.get("protocol")) not in SOCKET_PROTOCOLS:
+            if as_text(server.get("protocol")) not in SOCKET_PROTOCOLS and name not in self.imported_brokers:
                 self.report.note_skipped(
                     ("servers", name),
                     f"A topic only states the broker's name, not its address {_get_host(server)[:100]}.",
@@ -353,8 +356,16 @@ class _AsyncApiReader:
         self.report.note_taken(
             (*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}"
         )
-        contract = {"name": name, "protocol": "amqp", side: self.app, "definition": definition}
+        contract: dict[str, Any] = {"name": name, "protocol": "amqp", side: self.app, "definition": definition}
+        if brokers := self._select_brokers(channel):
+            contract["base_urls"] = list(self._read_base_urls(name, brokers))
+            self.imported_brokers.update(brokers)
         self.amqp.append({**contract, "authentication": self.read_authentication(name, [channel])})
+
+    def _select_brokers(self, channel: Channel) -> dict[str, dict[str, Any]]:
+        """Only a person gets them, who confirms their environments. A guess could make a pipeline's import fail."""
+        servers = self.get_channel_servers(channel) if self.options.ticked_lines is not None else {}
+        return {name: server for name, server in servers.items() if server.get("protocol") in ("amqp", "amqps")}
 
     def _drop_unfit_routing(self, definition: dict[str, Any], channel: Channel) -> None:
         """Every channel has an address, also where the exchange can't use it as a routing key."""
@@ -383,12 +394,15 @@ class _AsyncApiReader:
         last = next((as_text(step) for step in reversed(path) if isinstance(step, str) and step != "message"), "")
         base_name = to_slug(message.get("name")) or to_slug(message.get("messageId")) or to_slug(last) or "frame"
         name = make_unique(base_name, set(self.frames))
+        key = last if "messages" in path[-2:-1] else None
+        real_name = to_line(message.get("name")) or to_line(message.get("messageId")) or to_line(key)
         schema = self.messages.dump_json_schema(*self.messages.find_payload(message, path))
         example = self.messages.pick_example(message, path)
         if as_dict(self.source.follow(message.get("headers"))).get("properties"):
             self.report.note_skipped((*path, "headers"), "Headers are not part of a frame.")
         self.frames[name] = {
             "name": name,
+            "real_name": None if real_name == name else real_name,
             "channel": address,
             # A guess: the file describes the side that answers.
             "sent_by": "provider" if use.sends else "consumer",
@@ -407,11 +421,16 @@ class _AsyncApiReader:
             "protocol": "websocket",
             "provider": self.app,
             "authentication": self.read_authentication(self.app, self.sockets),
-            "base_urls": list(self._read_base_urls(used)),
-            "definition": {"frames": list(self.frames.values())},
+            "base_urls": list(self._read_base_urls(self.app, used)),
+            "definition": {"frames": list(self.frames.values()), **self._read_connection()},
         }
 
-    def _read_base_urls(self, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, str]]:
+    def _read_connection(self) -> dict[str, Any]:
+        """Read the extension that the registry's own export writes."""
+        values = as_dict(self.sockets[0].value.get("x-connection"))
+        return {name: values[name] for name in (*CONNECTION_FIELDS, "close_codes") if name in values}
+
+    def _read_base_urls(self, contract_name: str, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, str]]:
         as_openapi: Servers = []
         for name, server in servers.items():
             host = as_text(server.get("host")) + as_text(server.get("pathname"))
@@ -419,13 +438,12 @@ class _AsyncApiReader:
             url = expand_url(server | {"url": server.get("url") or host})
             if "://" not in url:
                 url = f"{protocol}://{url}"
-            url = re.sub("^ws", "http", url)
             if protocol.startswith("http"):
                 note = "Messages over HTTP become a WebSocket contract: check the protocol."
                 self.report.note_guessed(("servers", name), f"contracts[{self.app}].protocol", note)
             description = " ".join(as_text(server.get(field)) for field in ("title", "summary", "description"))
             as_openapi.append((("servers", name), {"url": url, "description": description, "name": name}))
-        return read_servers(as_openapi, f"contracts[{self.app}]", self.report)
+        return read_servers(as_openapi, f"contracts[{contract_name}]", self.report, has_any_scheme=True)
 
     def read_authentication(self, contract_name: str, channels: list[Channel]) -> dict[str, Any]:
         """Read what the servers demand. What operations demand only counts if all of them do."""

@@ -41,10 +41,12 @@ def _list_operation_servers(operations: list[Operation]) -> list[Servers]:
     return list(by_addresses.values())
 
 
-def read_servers(servers: Servers, pointer: str, report: ImportReport) -> Iterator[dict[str, str]]:
+def read_servers(
+    servers: Servers, pointer: str, report: ImportReport, *, has_any_scheme: bool = False
+) -> Iterator[dict[str, str]]:
     guesses = []
     for path, server in servers:
-        address = to_url(expand_url(server))
+        address = to_url(expand_url(server), has_any_scheme=has_any_scheme)
         if address is None:
             report.note_left_out(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
             continue

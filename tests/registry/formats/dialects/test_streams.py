@@ -136,3 +136,15 @@ def test_a_file_admits_that_it_knows_no_streams_without_a_definition():
 
 def test_a_subscription_that_is_not_in_use_makes_no_difference():
     assert ".streams" not in list_losses(render("nginx", compile_contract("graphql", operations=[{"name": "price"}])))
+
+
+@pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
+def test_retrying_only_queries_gives_the_file_of_an_unsafe_contract(dialect):
+    policy = POLICY | {"operations": [{"operation": "price", "path": "/graphql", "idempotent": True}]}
+    signed = compile_contract(
+        "graphql", provider="prices", retries_only_queries=True, idempotency_header="Key", policy=policy
+    )
+    renderings = dialect.write(signed), dialect.write(compile_contract("graphql", provider="prices", idempotent=False))
+    assert renderings[0].text == renderings[1].text
+    for rendering in renderings if dialect.name != "grpc-service-config" else ():
+        assert any("Can't tell queries from mutations" in loss.instead for loss in rendering.losses)

@@ -59,7 +59,7 @@ def test_a_websocket_becomes_a_contract_of_frames() -> None:
     update, watch = contract["definition"]["frames"]
     assert (update["name"], update["sent_by"], json.loads(update["example"])) == ("update", "provider", {"van": "v-1"})
     assert (watch["name"], watch["sent_by"]) == ("watch", "consumer")
-    assert contract["base_urls"] == [{"environment": "staging", "url": "https://positions.staging.example.com"}]
+    assert contract["base_urls"] == [{"environment": "staging", "url": "wss://positions.staging.example.com"}]
     assert contract["authentication"]["type"] == "bearer_jwt"
 
 
