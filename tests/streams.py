@@ -2,6 +2,7 @@
 
 from contextlib import contextmanager
 from threading import Thread
+from typing import Any
 
 from websockets.sync.server import serve
 
@@ -28,7 +29,7 @@ FEED = {
 SCHEMA = "type Query { price: Int } type Mutation { chargeCard: Int } type Subscription { prices: Int }"
 EXCHANGE = {"exchange": "prices", "exchange_type": "topic", "routing_key": "price.changed"}
 QUEUE = {"name": "prices", "kind": "queue", "producer": "payment-service", "consumer_groups": ["order-service"]}
-CONTRACTS = {
+CONTRACTS: dict[str, tuple[str, dict[str, Any]]] = {
     "rest": ("https://prices.example.com/v1", {"operations": [{"name": "list", "method": "GET", "path": "/prices"}]}),
     "grpc": ("https://prices.example.com:8443", {"definition": {"proto": PROTO}}),
     "graphql": (

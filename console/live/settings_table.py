@@ -84,12 +84,16 @@ def _identify(operation: Settings) -> tuple[str | None, ...]:
 
 
 def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
-    settings = {**contract, **contract.get("graphql", {})}
+    settings = {**contract, **contract.get("graphql", {}), **contract.get("connection", {})}
     scalars = {key: value for key, value in settings.items() if not isinstance(value, dict | list)}
     yield _build_group("Contract", scalars, scalars)
     for operation in list_served_operations(contract):
         request = {key: setting for key, setting in operation.items() if key not in ("name", *OPERATION_PARTS)}
         yield _build_group(operation.get("name") or operation["path"], request, request)
+    if actions := settings.get("close_codes"):
+        yield Group(
+            "Close codes", tuple(Value(code, "action", labels.format_choice(actions[code])) for code in actions)
+        )
     if contract.get("errors"):
         yield Group("Errors", tuple(_build_error_value(row) for row in contract["errors"]))
 

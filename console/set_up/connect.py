@@ -24,6 +24,7 @@ from console.set_up.subscriptions import list_subscriptions
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
+from registry.design.record.websockets import to_socket_url
 from registry.models import Environment, InstanceReport, Integration, Release, System
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.models.monitoring import minutes
@@ -41,11 +42,13 @@ class ConnectForm(forms.Form):
 
     def __init__(self, request: PageRequest, *, integration: Integration, record: DesignRecord) -> None:
         consumers = [party.system for party in record.parties if party.role == "consumer"]
-        self.contracts = [contract for contract in record.contracts if contract.traits.is_call]
+        calls = [contract for contract in record.contracts if contract.traits.is_call]
+        self.contracts = calls + [contract for contract in record.contracts if contract.traits.is_messaging]
         self.contract = min(self.contracts, key=lambda own: own.name != request.GET.get("contract"), default=Contract())
         self.subscriptions = list_subscriptions(record)
         self.subscription = None
-        if self.subscriptions and (request.GET.get("group") or not self.contracts):
+        has_contract = calls or self.contract.name == request.GET.get("contract", "")
+        if self.subscriptions and (request.GET.get("group") or not has_contract):
             self.subscription = min(self.subscriptions, key=lambda own: own.group != request.GET.get("group"))
             self.contract = Contract(consumer=self.subscription.system)
         served = Release.objects.filter(integration=integration).values("environment")
@@ -111,10 +114,7 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     if is_poll:
         return render(request, "console/set_up/first_report.html", context)
     url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/")
-    provider_url = ""
-    if contract.traits.is_http:
-        endpoint = environment and contract.find_endpoint(environment.slug)
-        provider_url = (endpoint or "paste the URL of the provider here").rstrip("/")
+    provider_url = _build_provider_url(contract, environment)
     if form.subscription:
         steps_by_language = snippets.list_consumer_steps(slug, form.subscription, url)
     else:
@@ -128,6 +128,17 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
         "steps_by_language": steps_by_language,
     }
     return render(request, "console/set_up/connect.html", context, status=get_form_status(form))
+
+
+def _build_provider_url(contract: Contract, environment: Environment | None) -> str:
+    endpoint = contract.find_endpoint(environment.slug) if environment else None
+    url = endpoint or "paste the URL of the provider here"
+    match contract.traits.operation:
+        case "frame":
+            return to_socket_url(url)
+        case "graphql":
+            return url
+    return url.rstrip("/") if contract.traits.is_http else ""
 
 
 def _load_reports(

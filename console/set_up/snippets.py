@@ -3,7 +3,7 @@
 import json
 import shlex
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from django.template.loader import render_to_string
@@ -14,6 +14,10 @@ from registry.design.record.contracts import Contract
 from registry.support import sdk_packages
 
 CONSUMER_ADVICE = "It needs PostgreSQL, your queues and their dead-letter queues. Put your own code in apply()."
+VALUES_ADVICE = "Read the values before each connection, and pass them to your client."
+SOCKET_ADVICE = (
+    "With websockets 15 or later, this pings and reconnects as signed. Add your login, resumption and heartbeat frame."
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +41,8 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
     is_grpc, is_http = contract.protocol == "grpc", contract.traits.is_http
     version = sdk_packages.list_packages()["java"].version
     context = {"slug": slug, "contract": contract.name, "is_grpc": is_grpc, "is_http": is_http, "version": version}
+    is_socket = contract.traits.operation == "frame"
+    context |= {"is_graphql": contract.traits.operation == "graphql", "is_socket": is_socket}
     commands = _build_install_commands(url, is_grpc=is_grpc)
     render = partial(_render_step, context)
     steps = {
@@ -61,6 +67,16 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
     if is_http:
         steps["Python"].append(render("python-clients", "With another client, use one of these instead."))
         steps["Node.js"].append(render("node-clients", "With axios 1.12 or later, use one of these instead."))
+    if contract.traits.is_messaging:
+        steps["Python"].append(
+            render("python-socket", SOCKET_ADVICE) if is_socket else render("python-values", VALUES_ADVICE)
+        )
+        steps["Node.js"].append(render("node-values", VALUES_ADVICE))
+        steps["Java"].append(render("java-values", VALUES_ADVICE))
+        steps["Spring Boot"][-1:] = [
+            render("spring", "Get the integration."),
+            replace(steps["Java"][-1], name="spring-values"),
+        ]
     return steps
 
 

@@ -215,3 +215,8 @@
   test: tests/alerting/test_promises.py::test_each_broken_part_changes_exactly_its_promises
   wrong_until: 0.9.0
   differences: []
+
+- reason: Generated files ended streams at a call's deadline, and listed no difference.
+  test: tests/registry/formats/dialects/test_streams.py::test_real_streams_outlast_the_deadline_of_a_call
+  wrong_until: 0.9.0
+  differences: []
