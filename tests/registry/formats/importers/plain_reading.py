@@ -138,7 +138,7 @@ def _compare_servers(servers: Any, contract: Any) -> Iterator[Difference]:
             url = f"{server['protocol'].value}://{url}"
         for name, variable in server["variables"].items():
             url = url.replace(f"{{{name}}}", str(variable["default"].value))
-        if re.sub("^ws", "http", url).rstrip("/") not in urls:
+        if url.rstrip("/") not in urls:
             words = "instead" if "://" in url else "instead|no complete URL"
             yield Difference("server", "", words)
 
