@@ -18,7 +18,9 @@ def test_a_released_sdk_still_calls_beside_other_protocols(registry_url, module_
             pk=1, defaults={"requires_completeness": False, "requires_details": False}
         )
         document = module_change.document
-        contracts = [*document["contracts"], *map(build_contract, CONTRACTS)]
+        environment, contracts = module_change.newest().environment.slug, list(document["contracts"])
+        for protocol, (url, _) in CONTRACTS.items():
+            contracts.append(build_contract(protocol, base_urls=[{"environment": environment, "url": url}]))
         module_change(
             contracts=contracts,
             topics=[*document.get("topics", ()), QUEUE],
