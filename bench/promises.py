@@ -35,14 +35,13 @@ for path in sys.stdin:
     print(read_clock() - before, flush=True)
 """
 BREAK_ONE = """
-import os, time
+import time
 from django.conf import settings
 from django.db import connection
 from django.utils import timezone
-from bench.pages import load
 from registry.models import Judgement, LivePeriod, Person, StoredCondition, SyntheticCheck
 from registry.services.monitoring.promises import storing
-load.fill(int(os.environ["COUNT"]), lambda *_: None)
+connection.cursor().execute("ANALYZE")
 started = time.monotonic()
 while Judgement.objects.count() < LivePeriod.objects.now().count():
     storing.refresh()
@@ -64,11 +63,13 @@ print(f"a round of the worker takes {round_s:.1f} s, and finds a failed check th
 def measure_at_scale(count: int, rounds: int) -> tuple[str, float]:
     """Return a sentence on how soon a problem shows, and the ratio of *Problems*."""
     with deploy() as site:
+        old_code = extract_commit(site, RELEASE_0_9)
+        site.run("manage.py", "migrate", code=old_code)
+        fill = f"from bench.pages import load; load.fill({count}, lambda *_: None); {JUDGE}"
+        site.run("manage.py", "shell", "--no-imports", "-c", fill, code=old_code)
         for command in ("migrate", "grant_app_role"):
             site.run("manage.py", command)
-        sentence = site.run("manage.py", "shell", "--no-imports", "-c", BREAK_ONE, COUNT=str(count)).splitlines()[-1]
-        old_code = extract_commit(site, RELEASE_0_9)
-        site.run("manage.py", "shell", "--no-imports", "-c", JUDGE, code=old_code)
+        sentence = site.run("manage.py", "shell", "--no-imports", "-c", BREAK_ONE).splitlines()[-1]
         with start_visitor(site, MEASURE, old_code) as old, start_visitor(site, MEASURE) as new:
             return sentence, measure_in_turns((old, "/problems/"), (new, "/problems/"), rounds)[1]
 
