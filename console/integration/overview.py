@@ -13,7 +13,7 @@ from console.charts import call_durations, history_charts
 from console.current_user import get_user
 from console.document import page as document
 from console.document.signed_words import list_signed_words
-from console.integration import status, subject
+from console.integration import subject
 from console.integration.deliveries import describe_deliveries
 from console.monitoring import monitoring
 from console.requests import PageRequest
@@ -90,7 +90,8 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     )
     if request.GET.get("show") == "observed" or not integration.in_force or lacks_timeout:
         observations |= _describe_traffic(integration, environment)
-    context = subject.build_head_context(integration, by=by, tab="overview") | {
+    in_production = situation if row is integration else None
+    context = subject.build_head_context(integration, by=by, tab="overview", situation=in_production) | {
         "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, by=by),
         "record": live_record,
         "signed_words": list_signed_words(live_record),
@@ -113,8 +114,6 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         **observations,
         **checks,
     }
-    if row is integration:
-        context["integration_status"] = status.decide(integration, situation)
     if environment:
         query = {"environment": environment.slug, "period": charts["period"], "charts": charts["chart_names"]}
         if shows_all := request.GET.get("show") == "promises":

@@ -25,6 +25,7 @@ from registry.models import (
 from registry.models.accounts.people import select_display_name
 from registry.models.monitoring.health import Health
 from registry.services.monitoring import outages, paging
+from registry.services.monitoring.promises.situation import Situation
 from registry.telemetry.current import Reading
 
 TABS = {
@@ -89,14 +90,16 @@ def get_version(integration: Integration, name: str) -> Version:
     return named_version
 
 
-def build_head_context(integration: Integration, *, by: Person, tab: str) -> dict[str, Any]:
+def build_head_context(
+    integration: Integration, *, by: Person, tab: str, situation: Situation | None = None
+) -> dict[str, Any]:
     """Return the context for components/integration_head.html."""
     record = (integration.in_force or integration.current or Revision()).document or {}
     return {
         "integration": integration,
         "tab": tab,
         "tabs": _build_tabs(integration, tab),
-        "integration_status": status.decide(integration),
+        "integration_status": status.decide(integration, situation),
         "version_states": status.render_versions(integration),
         "signed_overview": record.get("overview", {}),
         "has_topics": bool(record.get("topics")),

@@ -9,7 +9,6 @@ from decimal import Decimal
 from itertools import chain, product
 
 from django.db.models import Count, Exists, F, FloatField, OuterRef, Q, QuerySet
-from django.db.models.expressions import RawSQL
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
@@ -167,25 +166,29 @@ class Achievement:
     counted_since: datetime
 
 
-_OLDEST_POINTS = """
-    SELECT (SELECT id FROM registry_healthpoint
-        WHERE (integration_id, environment_id, step_seconds) = (key, environment, step) AND calls > 0
-        ORDER BY starts_at LIMIT 1)
-    FROM unnest(%s::bigint[]) key, unnest(%s::int[]) step, CAST(%s AS bigint) environment"""
+_ENDS = """
+    WITH point AS NOT MATERIALIZED (
+        SELECT * FROM registry_healthpoint WHERE environment_id = %(environment)s AND calls IS NOT NULL),
+    day AS (SELECT * FROM point WHERE integration_id = ANY(%(keys)s) AND step_seconds = %(step)s)
+    (SELECT DISTINCT ON (integration_id, source) * FROM day ORDER BY integration_id, source, starts_at)
+    UNION (SELECT DISTINCT ON (integration_id, source) * FROM day ORDER BY integration_id, source, starts_at DESC)
+    UNION SELECT oldest.* FROM unnest(%(keys)s::bigint[]) key, unnest(%(other_steps)s::int[]) step, LATERAL (
+        SELECT * FROM point WHERE (integration_id, step_seconds) = (key, step) ORDER BY starts_at LIMIT 1) oldest
+    ORDER BY sampled_at, starts_at"""
+"""The first and last points of the last day for each source, and the oldest of the other steps."""
 
 
 def load_achievements(integration_ids: Collection[int], environment: Environment) -> dict[int, Achievement]:
     """Return the failures of 30 days and the durations of about one, by the ID of the integration. One query."""
-    points = HealthPoint.objects.filter(integration__in=integration_ids, environment=environment, calls__isnull=False)
-    points = points.filter(step_seconds=PERIODS["day"].step_seconds).distinct("integration_id", "source")
-    firsts, lasts = (points.order_by("integration_id", "source", order) for order in ("starts_at", "-starts_at"))
+    step = PERIODS["day"].step_seconds
+    place = {"keys": list(integration_ids), "environment": environment.pk}
     points_by_id = defaultdict(list)
-    oldest_ids = RawSQL(_OLDEST_POINTS, (list(integration_ids), list(RETENTION_BY_STEP), environment.pk))  # noqa: S611
     counted_since: dict[int, datetime] = {}
-    all_points = firsts.union(lasts, HealthPoint.objects.filter(pk__in=oldest_ids))
-    for point in sorted(all_points, key=lambda point: point.sampled_at):
+    for point in HealthPoint.objects.raw(
+        _ENDS, {**place, "step": step, "other_steps": [*RETENTION_BY_STEP.keys() - {step}]}
+    ):
         counted_since.setdefault(point.integration_id, point.sampled_at)
-        if point.step_seconds == PERIODS["day"].step_seconds:
+        if point.step_seconds == step:
             vars(point)["slowest_ms"] = None
             points_by_id[point.integration_id].append(point)
     achievements = {}

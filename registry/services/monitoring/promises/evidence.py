@@ -4,10 +4,9 @@ import logging
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
 
 from django.db import OperationalError
-from django.db.models import F, JSONField, Max, Q
+from django.db.models import Q
 from django.utils import timezone
 
 from registry.delivery import features
@@ -18,19 +17,18 @@ from registry.models import (
     Compatibility,
     DeadLetterSource,
     Environment,
-    InstanceReport,
     Integration,
     Observation,
     ObservedTopic,
     Release,
     Revision,
     SyntheticCheck,
+    sql,
 )
-from registry.models.live.instances import HAS_ENDED, SILENT_AFTER
+from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.messages import Consumption, RunningConsumers, load_consumption, load_running_consumers
-from registry.models.sql import Sql
 from registry.services.live import board, standing_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
@@ -43,9 +41,15 @@ from registry.support.page_paths import build_path
 from registry.telemetry.current import SDK, Reading
 
 logger = logging.getLogger(__name__)
-_COUNTED = Sql(
-    "jsonb_path_query_array({}, '$.keyvalue() ? (@.value.calls > 0).key')", "counters", output_field=JSONField()
-)
+_CLIENTS = """
+    SELECT integration_id, system.slug AS system, features, observed_at IS NOT NULL AS is_observed,
+        %(ended)s <> ALL(features) AND started_at < reported_at - %(silent_after)s AS is_service,
+        ARRAY(SELECT key FROM jsonb_each(counters) WHERE value @? '$.calls ? (@ > 0)') AS counted,
+        max(reported_at) AS last_at
+    FROM registry_instancereport report JOIN registry_instance instance ON instance.id = instance_id
+    JOIN registry_system system ON system.id = system_id
+    WHERE integration_id = ANY(%(keys)s) AND report.environment_id = %(environment)s
+    GROUP BY 1, 2, 3, 4, 5, 6 ORDER BY last_at"""
 
 
 @dataclass(slots=True)
@@ -151,24 +155,21 @@ def _add_instances(by_id: dict[int, Evidence], environment: Environment) -> None
     for (key, _), uptake in board.count_uptake(evidence.release for evidence in by_id.values()).items():
         by_id[key].uptake = uptake
     reporting_ids = [key for key, evidence in by_id.items() if evidence.uptake.total]
-    reports = InstanceReport.objects.filter(integration__in=reporting_ids, environment=environment)
+    if not reporting_ids:
+        return
     running_since = timezone.now() - SILENT_AFTER
-    clients: Any = reports.annotate(
-        counted=_COUNTED,
-        is_observed=Q(observed_at__isnull=False),
-        is_service=~HAS_ENDED & Q(instance__started_at__lt=F("reported_at") - SILENT_AFTER),
-        system=F("instance__system__slug"),
-    ).values("integration", "system", "instance__features", "counted", "is_observed", "is_service")
-    for client in clients.annotate(last_at=Max("reported_at")).order_by("last_at"):
-        evidence, system = by_id[client["integration"]], client["system"]
-        evidence.reported_at, evidence.was_last_report_of_service = client["last_at"], client["is_service"]
-        evidence.counted_contracts.update(client["counted"])
-        if client["last_at"] < running_since:
+    for client in sql.select(
+        _CLIENTS, keys=reporting_ids, environment=environment.pk, ended=features.LAST_REPORT, silent_after=SILENT_AFTER
+    ):
+        evidence, system = by_id[client.integration_id], client.system
+        evidence.reported_at, evidence.was_last_report_of_service = client.last_at, client.is_service
+        evidence.counted_contracts.update(client.counted)
+        if client.last_at < running_since:
             continue
-        evidence.ignored_settings.update(evidence.release.list_ignored(system, client["instance__features"]))
+        evidence.ignored_settings.update(evidence.release.list_ignored(system, client.features))
         for contract in evidence.record.contracts:
             is_caller = system in (contract.consumer or system, contract.through)
-            if is_caller and (client["is_observed"] or contract.name in client["counted"]):
+            if is_caller and (client.is_observed or contract.name in client.counted):
                 evidence.called_contracts.add(contract.name or "")
 
 
