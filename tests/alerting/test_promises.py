@@ -131,9 +131,6 @@ def test_each_broken_part_changes_exactly_its_promises(
     assert read_pages() == "attention"
     assert pass_time(45, has_worker=False) == dict.fromkeys(KINDS - {"settings", "scenario"}, "not_known")
 
-    provider.default_reply = Reply(500)
-    assert (pass_time(), read_pages()) == ({"synthetic_check": "fails"}, "broken")
-    provider.default_reply = Reply(200)
     report_result("failed")
     assert (pass_time(), read_pages()) == ({"scenario": "fails"}, "attention")
     report_result("passed")
@@ -160,6 +157,10 @@ def test_each_broken_part_changes_exactly_its_promises(
     assert read_pages() == "attention"
     monitoring.sync()
     wait_for(lambda: pass_time(0) == {})
+    # The pages are read no more after this, because the check's real alert fires and ends in its own time.
+    provider.default_reply = Reply(500)
+    assert (pass_time(), read_pages()) == ({"synthetic_check": "fails"}, "broken")
+    provider.default_reply = Reply(200)
     assert pass_time(failures=clock["calls"] // 50) == {"service_level": "fails"}
     assert pass_time(31 * 24 * 60, has_instance=False, has_worker=False) == dict.fromkeys(KINDS, "not_known")
 
