@@ -7,11 +7,13 @@ const { isAnyArrayBuffer } = require("./builtins.js").utilTypes;
 const { bufferResponse, replaceBody } = require("./response.js");
 
 const MAX_ANSWER_BYTES = 1_048_576;
-const START_BYTES = 64;
+const START_BYTES = 128;
 const ENDLESS_TYPE = /event-stream|multipart|ndjson|jsonl|json-seq/i;
-const HAS_DATA_OR_IS_NO_JSON = /^[\s[]*(?:\{\s*"data"\s*:\s*\{|[^\s[{])/;
+const HAS_DATA_OR_IS_NO_JSON = /^[\s[]*(?:\{\s*"data"\s*:\s*\{\s*"(?!__)\w+"\s*:\s*[^\sn]|[^\s[{])/;
 // The client then sends the whole query. As a failure, this would end each trial of a half-open breaker.
 const UNKNOWN_HASH = /persisted_?query_?not_?(?:found|supported)/i;
+// What REST answers with 404 or 422. Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage.
+const CALLERS_FAULT = /^(?:not.?found|bad.?user.?input|validation)$/i;
 
 /** @param {Contract} contract @param {Response} response */
 function shouldRead(contract, response) {
@@ -60,7 +62,12 @@ function hasOnlyErrors(body) {
 
 /** @param {any} answer */
 function hasFailed({ data, errors }) {
-  return data == null && Array.isArray(errors) && errors.length > 0 && !UNKNOWN_HASH.test(JSON.stringify(errors[0]));
+  if (!Array.isArray(errors) || errors.length === 0) return false;
+  if (data == null) return !UNKNOWN_HASH.test(JSON.stringify(errors[0]));
+  if (typeof data !== "object" || Array.isArray(data)) return false;
+  if (Object.keys(data).some((name) => name !== "__typename" && data[name] !== null)) return false;
+  const codes = [...Object.values(errors[0] ?? {}), ...Object.values(errors[0]?.extensions ?? {})];
+  return !codes.some((code) => typeof code === "string" && CALLERS_FAULT.test(code));
 }
 
 /** Reads ahead in a streamed body, and returns a response that still has all of it. @param {any} response */

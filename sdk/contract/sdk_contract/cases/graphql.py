@@ -107,11 +107,20 @@ READ = {
     "a form": (Request(b'--b\r\nContent-Disposition: form-data; name="operations"\r\n\r\n' + post(QUERY).body), 1),
     "another method": (Request(post(QUERY).body, "PUT"), 1),
 }
-FAILED_ANSWERS = (ERRORS, b'{"data": null, "errors": [{"message": "%s"}]}' % (b"x" * 300_000), b"[%s]" % ERRORS)
+FAILED_ANSWERS = (
+    ERRORS,
+    b'{"data": null, "errors": [{"message": "%s"}]}' % (b"x" * 300_000),
+    b"[%s]" % ERRORS,
+    b'{"data": {"payment": null}, "errors": [{"message": "getaddrinfo ENOTFOUND db"}]}',
+    b'{"data": {"__typename": "Query", "payment": null}, "errors": [{"message": "no"}]}',
+)
 OTHER_ANSWERS = (
     DATA,
     b'{"data": {"report": "%s"}}' % (b"x" * 300_000),
-    b'{"errors": [{"message": "no"}], "data": {"payment": null}}',
+    b'{"errors": [{"message": "no"}], "data": {"payment": null, "count": 0}}',
+    b'{"data": {"payment": null}}',
+    b'{"data": {"payment": null}, "errors": [{"type": "NOT_FOUND"}]}',
+    b'{"data": {"pay": null}, "errors": [{"extensions": {"code": "BAD_USER_INPUT"}}]}',
     b'{"errors": [{"message": "PersistedQueryNotFound"}]}',
     b'{"errors": []}',
     b"[%s, %s]" % (ERRORS, DATA),

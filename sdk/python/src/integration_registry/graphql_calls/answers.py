@@ -10,11 +10,13 @@ import httpx
 from ..settings import Contract
 
 MAX_ANSWER_BYTES = 1_048_576
-_START_BYTES = 64
+_START_BYTES = 128
 _ENDLESS_TYPE = re.compile("event-stream|multipart|ndjson|jsonl|json-seq", re.IGNORECASE)
-_HAS_DATA_OR_IS_NO_JSON = re.compile(rb'[\s\[]*(?:\{\s*"data"\s*:\s*\{|[^\s\[{])')
+_HAS_DATA_OR_IS_NO_JSON = re.compile(rb'[\s\[]*(?:\{\s*"data"\s*:\s*\{\s*"(?!__)\w+"\s*:\s*[^\sn]|[^\s\[{])')
 # The client then sends the whole query. As a failure, this would end each trial of a half-open breaker.
 _UNKNOWN_HASH = re.compile("persisted_?query_?not_?(?:found|supported)", re.IGNORECASE)
+# What REST answers with 404 or 422.
+_CALLERS_FAULT = re.compile("not.?found|bad.?user.?input|validation", re.IGNORECASE)
 
 
 def should_read(contract: Contract | None, status: int, headers: Any) -> bool:
@@ -67,7 +69,21 @@ class Answer:
 
 
 def _has_failed(answer: object) -> bool:
-    if not isinstance(answer, dict) or answer.get("data") is not None:
+    if not isinstance(answer, dict):
         return False
-    errors = answer.get("errors")
-    return isinstance(errors, list) and bool(errors) and not _UNKNOWN_HASH.search(str(errors[0]))
+    fields, errors = answer.get("data"), answer.get("errors")
+    if not isinstance(errors, list) or not errors:
+        return False
+    if not isinstance(fields, dict):
+        return fields is None and not _UNKNOWN_HASH.search(str(errors[0]))
+    has_value = any(fields[name] is not None for name in fields if name != "__typename")
+    return not has_value and not _is_callers_fault(errors[0])
+
+
+def _is_callers_fault(error: object) -> bool:
+    """Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage."""
+    if not isinstance(error, dict):
+        return False
+    extensions = error.get("extensions")
+    codes = [*error.values(), *(extensions.values() if isinstance(extensions, dict) else ())]
+    return any(isinstance(code, str) and _CALLERS_FAULT.fullmatch(code) for code in codes)

@@ -19,13 +19,15 @@ import java.util.zip.InflaterInputStream;
 public final class GraphqlAnswer {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int MAX_ANSWER_BYTES = 1_048_576;
-  private static final int START_BYTES = 64;
+  private static final int START_BYTES = 128;
   private static final int BLOCK_BYTES = 2_048;
   private static final Pattern ENDLESS_TYPE = Pattern.compile("(?i)event-stream|multipart|ndjson|jsonl|json-seq");
   private static final Pattern HAS_DATA_OR_IS_NO_JSON =
-      Pattern.compile("[\\s\\[]*(?:\\{\\s*\"data\"\\s*:\\s*\\{|[^\\s\\[{])");
+      Pattern.compile("[\\s\\[]*(?:\\{\\s*\"data\"\\s*:\\s*\\{\\s*\"(?!__)\\w+\"\\s*:\\s*[^\\sn]|[^\\s\\[{])");
   /** The client then sends the whole query. As a failure, this would end each trial of a half-open breaker. */
   private static final Pattern UNKNOWN_HASH = Pattern.compile("(?i)persisted_?query_?not_?(?:found|supported)");
+  /** What REST answers with 404 or 422. Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage. */
+  private static final Pattern CALLERS_FAULT = Pattern.compile("(?i)not.?found|bad.?user.?input|validation");
 
   private final ByteArrayOutputStream received = new ByteArrayOutputStream();
   private volatile boolean needsMore;
@@ -82,7 +84,7 @@ public final class GraphqlAnswer {
       Iterable<JsonNode> batch = body.isArray() ? body : List.of(body);
       for (JsonNode answer : batch) {
         JsonNode error = answer.path("errors").get(0);
-        if (answer.hasNonNull("data") || error == null || UNKNOWN_HASH.matcher(error.toString()).find()) {
+        if (error == null || !hasFailed(answer.path("data"), error)) {
           return false;
         }
       }
@@ -90,6 +92,26 @@ public final class GraphqlAnswer {
     } catch (IOException e) {
       return false;
     }
+  }
+
+  private static boolean hasFailed(JsonNode fields, JsonNode error) {
+    if (!fields.isObject()) {
+      return (fields.isNull() || fields.isMissingNode()) && !UNKNOWN_HASH.matcher(error.toString()).find();
+    }
+    for (var names = fields.fieldNames(); names.hasNext(); ) {
+      String name = names.next();
+      if (!name.equals("__typename") && fields.hasNonNull(name)) {
+        return false;
+      }
+    }
+    for (JsonNode codes : List.of(error, error.path("extensions"))) {
+      for (JsonNode code : codes) {
+        if (CALLERS_FAULT.matcher(code.asText()).matches()) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   private String decode(int maxBytes) {
