@@ -10,7 +10,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from registry.models import Integration, Notice, OutboxMessage, Person
-from registry.services import briefings, open_requests, recipients
+from registry.services import briefings, later_news, open_requests, recipients
 from registry.support.page_paths import find_integration_slug
 
 BURST = "burst"
@@ -134,7 +134,11 @@ def keep_permitted(message: OutboxMessage) -> bool:
     notices = Notice.objects.filter(pk__in=keys).prefetch_related("person")
     permitted = [notice for notice in notices if recipients.may_be_mailed(notice, message.payload["to"])]
     permitted = open_requests.keep_open(permitted)
-    if len(permitted) == len(keys):
+    is_unchanged = len(permitted) == len(keys)
+    for notice in permitted:
+        if news := later_news.describe(notice):
+            notice.text, is_unchanged = briefings.join_paragraphs(notice.text, news), False
+    if is_unchanged:
         return True
     payloads = build_payloads(permitted)
     if not payloads:

@@ -18,6 +18,7 @@ from registry.services.monitoring.promises import storing
 from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import check_promises
 from server.launching.ports import find_free_port
+from tests.change_sets.steps import deliver_mails
 from tests.console.browsing import sign_in, text
 from tests.overviews.company import Company
 from tests.overviews.places import read_agreed
@@ -176,3 +177,17 @@ def test_a_missing_file_is_broken_everywhere_without_waiting_for_its_turn(cleari
         storing.refresh()
         states.append(read_agreed(mallory, "clearing", "alpha-team"))
     assert states == ["quiet", "quiet", "broken", "attention", "quiet"]
+
+
+@pytest.mark.parametrize("has_arrived", [False, True])
+def test_the_mail_of_a_late_file_says_if_it_has_come(clearing, has_arrived):
+    clearing.release()
+    clearing.go_to(1, 3)
+    clearing.report()
+    clearing.go_to(2, 4.01)
+    clearing.go_to(2, 4.02)
+    if has_arrived:
+        clearing.report()
+    assert {"Since then, a file" in mail.body for mail in deliver_mails() if "Late file" in mail.subject} == {
+        has_arrived
+    }

@@ -38,7 +38,7 @@ def notify_rolled_back(release: Release, withdrawn: Revision, *, is_automatic: b
         "release.rolled_back",
         f"Rolled back: {integration.name} in {environment} to {new_version}",
         f"{actor_name} rolled {environment} back from {old_version} to {new_version}: {reason}",
-        build_path("live", integration.slug),
+        build_path("live", integration.slug, environment=release.environment.slug),
     )
 
 

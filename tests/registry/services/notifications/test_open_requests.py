@@ -75,3 +75,12 @@ def test_publishing_an_older_version_tells_the_people_of_a_rollback(approved, ca
     versions.roll_back_to_first(zoe)
     notices = Notice.objects.filter(kind="release.rolled_back").values_list("person")
     assert set(notices.filter(title__contains="Staging")) == set(notices.filter(title__contains="Production")) != set()
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_the_mail_of_a_rollback_says_if_it_was_undone(catalog, ann, zoe, cora, sign, is_undone):
+    second = versions.approve(landscape.build_document(), ann, sign)
+    versions.roll_back_to_first(zoe)
+    if is_undone:
+        releases.publish(second, catalog.environments["production"], by=zoe)
+    assert ("Since then, 1.1 was released there." in read_mail(cora)) == is_undone
