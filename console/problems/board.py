@@ -5,7 +5,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from django.utils import timezone
+from django.utils.text import Truncator
 
+from console.forms.form_pages import Link
+from registry.design.quantities.plurals import join_words
 from registry.models import DeadLetterSource, Environment, Integration
 from registry.models.monitoring.health import ALL_ENVIRONMENTS
 from registry.models.monitoring.owners import load_owners
@@ -31,6 +34,7 @@ class Row:
     """The names by slug."""
     integration: Integration | None = None
     environment_names: list[str] = field(default_factory=list)
+    further: list[Link] = field(default_factory=list)
 
     @property
     def worst(self) -> Condition:
@@ -40,9 +44,9 @@ class Row:
     def team_names(self) -> list[str]:
         return list(self.teams.values())
 
-    @property
-    def further(self) -> list[Condition]:
-        return list({problem.title: problem for problem in self.problems}.values())[1:]
+
+def _is_alike(problem: Condition, other: Condition) -> bool:
+    return (problem.title, problem.detail) == (other.title, other.detail)
 
 
 class Board:
@@ -84,7 +88,7 @@ class Board:
     ) -> Row:
         row = Row(integration.name, build_path("integration", integration.slug), problems, integration=integration)
         environment_ids = {problem.environment_id for problem in problems}
-        worst_ids = {problem.environment_id for problem in problems if problem.title == row.worst.title}
+        worst_ids = {problem.environment_id for problem in problems if _is_alike(problem, row.worst)}
         for key, environment in self.environments.items():
             if key in environment_ids or (None in environment_ids and environment.is_production):
                 row.teams |= {owner.team_slug: owner.team_name for owner in owners[integration.pk, key]}
@@ -92,7 +96,23 @@ class Board:
                 row.environment_names.append(environment.name)
             if key == row.worst.environment_id:
                 row.url += f"?environment={environment.slug}"
+        row.further = self.describe_further(
+            [problem for problem in problems if not _is_alike(problem, row.worst)], worst_ids
+        )
         return row
+
+    def describe_further(self, problems: list[Condition], named_ids: set[int | None]) -> list[Link]:
+        """Name the environments of each problem, unless they are those that its row names."""
+        by_title = defaultdict(list)
+        for problem in problems:
+            by_title[problem.title].append(problem)
+        links = []
+        for title, same_problems in by_title.items():
+            keys = {problem.environment_id for problem in same_problems}
+            names = [environment.name for key, environment in self.environments.items() if key in keys]
+            place = f" in {join_words(names)}" if names and keys != named_ids else ""
+            links.append(Link(Truncator(title).chars(100) + place, same_problems[0].step.path))
+        return links
 
     def _add_team_queues(self, keys: list[int]) -> None:
         sources = DeadLetterSource.objects.filter(pk__in=keys).order_by("pk")

@@ -13,7 +13,6 @@ from registry.delivery.served_operations import list_served_operations
 from registry.inbox.problem_rows import name_outage
 from registry.models import Integration, Person
 from registry.services.monitoring.outages import Caller, Outage
-from registry.services.monitoring.promises.condition import Condition
 
 MAX_CALLERS = 3
 """The actions of further callers are on their *Live settings*."""
@@ -35,7 +34,7 @@ class Card:
     actions: list[Action]
     contact: Link | None
     paging_doubt: str = ""
-    further: list[Condition] = field(default_factory=list)
+    further: list[Link] = field(default_factory=list)
     """The other problems of its callers."""
 
     @property

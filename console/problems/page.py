@@ -8,6 +8,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
+from console.forms.form_pages import Link
 from console.problems import coverage, outage_cards, own_state, side_lists, totals
 from console.problems.board import MAX_ROWS, Board, Row
 from console.requests import PageRequest
@@ -50,7 +51,7 @@ def _build_context(request: PageRequest, environments: list[Environment], *, may
     context = totals.load_totals(environment_ids, "production" if is_production else "others")
     cards = outage_cards.build_cards(board.list_outages(is_production=is_production), by=get_user(request))
     rows = [*(own_state.list_rows() if may_manage else ()), *context["shared_rows"]]
-    rows += shorten(_move_into_cards(board.rows[is_production], cards), MAX_ROWS, "problems")
+    rows += shorten(_move_into_cards(board, board.rows[is_production], cards), MAX_ROWS, "problems")
     if board.is_cut.get(is_production):
         get_omissions().nouns.add("problems")
     return context | {
@@ -66,7 +67,7 @@ def _build_context(request: PageRequest, environments: list[Environment], *, may
     }
 
 
-def _move_into_cards(rows: list[Row], cards: list[outage_cards.Card]) -> list[Row]:
+def _move_into_cards(board: Board, rows: list[Row], cards: list[outage_cards.Card]) -> list[Row]:
     """Return the rows of the integrations that no outage names. The other problems of those go into its card."""
     cards_by_integration, told_places = {}, set()
     for card in reversed(cards):
@@ -78,9 +79,13 @@ def _move_into_cards(rows: list[Row], cards: list[outage_cards.Card]) -> list[Ro
         if row.integration is None or row.integration not in cards_by_integration:
             remaining.append(row)
             continue
+        card, untold = cards_by_integration[row.integration], []
         for problem in row.problems:
             if not problem.is_outage or (row.integration, problem.environment_id, problem.subject) not in told_places:
-                cards_by_integration[row.integration].further.append(problem)
+                untold.append(problem)
+        suffix = f" ({row.name})" if len(card.outage.callers) > 1 else ""
+        for link in board.describe_further(untold, {card.outage.environment.pk}):
+            card.further.append(Link(link.label + suffix, link.url))
     return remaining
 
 

@@ -5,8 +5,10 @@ from datetime import timedelta
 import pytest
 from django.test import Client
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import (
+    Alertmanager,
     DeadLetterSource,
     Environment,
     Integration,
@@ -222,3 +224,27 @@ def test_repeated_mutations_are_a_problem_until_they_are_repaired(running):
     assert f"A mutation of {CONTRACT} can run more than once" in running.read("/problems/")
     running.release("graphql", policy={"retry": retry}, retries_only_queries=True)
     assert running.read_all() == "quiet"
+
+
+def test_each_problem_of_a_row_names_its_production_environment(running):
+    running.release()
+    Environment.objects.update(is_production=True)
+    for environment, depth in zip(Environment.objects.order_by("slug"), (3, 40), strict=True):
+        broker = letters.create_broker(environment, slug=environment.slug)
+        source = letters.create_source(running.integration, broker, place="dead")
+        DeadLetterSource.objects.filter(pk=source.pk).update(depth=depth)
+    assert "43 dead letters" in running.read("/integrations/")
+    assert "40 dead letters in dead in Staging Also: 3 dead letters in dead in Production" in running.read("/problems/")
+
+
+def test_a_release_check_does_not_pass_on_what_cannot_be_read(running, ada):
+    running.release()
+    integration, production = running.integration, running.company.production
+    create_alert(integration, "Earlier", hours=1, ended=True)
+    letters.create_source(integration, letters.create_broker(production), by=ada)
+    baker.make(Alertmanager, environment=production, read_at=timezone.now())
+    for trouble, state in (("", "passed"), ("Refused.", "not_checked")):
+        DeadLetterSource.objects.update(trouble=trouble)
+        Alertmanager.objects.update(problem=trouble)
+        checks = release_checks.check_release(integration, integration.in_force, production)
+        assert [check.state for check in checks if check.name in ("alerts", "dead_letters")] == [state, state]

@@ -36,6 +36,9 @@ from registry.services.live.plans.plan import Plan, build_overlay
 from registry.services.live.plans.planning import plan_retirement
 from registry.services.live.plans.risks import list_missing_urls
 from registry.services.live.plans.state import Action, Step
+from registry.services.monitoring.alerting.evidence import load_servers
+from registry.services.monitoring.alerting.states import explain_unread
+from registry.services.monitoring.promises import queues
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 
@@ -255,6 +258,10 @@ def _check_alerts(integration: Integration, environment: Environment) -> Check:
         return Check("alerts", "not_checked", "Alertmanager has not reported any alerts of this integration.")
     if problems := alerting_tokens.list_problems(alerting_tokens.Purpose.REPORTING):
         return Check("alerts", "not_checked", problems[0])
+    servers = load_servers(environment)
+    for name, server in (("Prometheus", servers.prometheus), ("Alertmanager", servers.alertmanager)):
+        if server and (doubt := explain_unread(name, server, timezone.now())):
+            return Check("alerts", "not_checked", doubt)
     return Check("alerts", "passed", f"No alerts are firing in {environment.name}.")
 
 
@@ -290,6 +297,9 @@ def _check_dead_letters(integration: Integration, environment: Environment) -> C
     if failed_count:
         text = f"Messages that failed in {environment.name} in the last two hours: {failed_count:,}."
         return Check("dead_letters", "failed", text, "Fix the cause first.")
+    for queue in sources.values_list(queues.QUEUE, flat=True):
+        if doubt := queues.explain_doubt(queue, timezone.now()):
+            return Check("dead_letters", "not_checked", f"{doubt}.")
     return Check("dead_letters", "passed", f"No messages failed in {environment.name} in the last two hours.")
 
 

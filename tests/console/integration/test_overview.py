@@ -155,7 +155,9 @@ def test_an_address_with_a_version_still_opens_the_document(approved, ann):
 
 def build_contract(total_ms=None, **retry):
     policy = {"retry": retry, "timeouts": {"total_ms": total_ms}}
-    return Contract.model_validate({"name": "a", "expected_requests_per_minute": 100, "policy": policy})
+    return Contract.model_validate(
+        {"name": "a", "protocol": "rest", "expected_requests_per_minute": 100, "policy": policy}
+    )
 
 
 def test_the_time_line_has_attempts_and_waits_until_the_total_timeout():

@@ -189,7 +189,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
         create_alert(approved, name, hours=0)
     storing.refresh()
     page = sign_in(oncall).get("/problems/")
-    assert [problem.title for problem in page.context["cards"][0].further] == [
+    assert [link.label for link in page.context["cards"][0].further] == [
         "An alert fires: IntegrationConsumerLag <b>now</b>"
     ]
     assert page.context["rows"] == []

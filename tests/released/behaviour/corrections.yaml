@@ -220,3 +220,8 @@
   test: tests/registry/formats/dialects/test_streams.py::test_real_streams_outlast_the_deadline_of_a_call
   wrong_until: 0.9.0
   differences: []
+
+- reason: The checks of alerts and dead letters passed although their servers couldn't be read.
+  test: tests/overviews/test_one_answer.py::test_a_release_check_does_not_pass_on_what_cannot_be_read
+  wrong_until: 0.9.0
+  differences: []

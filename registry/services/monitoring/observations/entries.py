@@ -107,17 +107,19 @@ def _notify(integration: Integration, entries: list[Entry], readings: list[Readi
     broken = {(reading.environment_id, reading.contract): reading for reading in readings if reading.is_broken}
     outages = {}
     lines = []
+    environments = Environment.objects.in_bulk()
     for entry in entries:
         place = entry.environment_id, entry.subject
         if entry.kind in SYMPTOMS and place in broken:
             outages[place] = broken[place]
             continue
-        line = f"{entry.title} ({entry.subject}). Designed: {entry.designed}. Observed: {entry.observed}."
+        subject = f"{entry.subject} in {environments[entry.environment_id].name}"
+        line = f"{entry.title} ({subject}). Designed: {entry.designed}. Observed: {entry.observed}."
         if entry.evidence:
             line += f" {entry.evidence}."
         lines.append(line)
     for reading in outages.values():
         text = f"{reading.contract}: {reading.sentence} {reading.period}."
-        integration_notices.notify_outage(integration, Environment.objects.get(pk=reading.environment_id), text)
+        integration_notices.notify_outage(integration, environments[reading.environment_id], text)
     if lines:
         integration_notices.notify_differences(integration, lines)

@@ -28,12 +28,13 @@ def judge_design(evidence: Evidence) -> Iterator[Condition]:
             yield condition(Kind.GRAPHQL_ERRORS, Level.NOT_SET_UP, "", title, "", repair, subject=name)
     for entry in evidence.differences:
         if not entry.is_accepted:
+            period = " over up to a week of telemetry" if entry.kind in ("errors", "cut_off") else ""
             yield condition(
                 Kind.SYMPTOM if entry.kind in SYMPTOMS else Kind.DIFFERENCE,
                 Level.ATTENTION,
                 "Not as signed",
                 TITLES.get(entry.kind, entry.title),
-                f"Signed: {entry.designed}. Observed: {entry.observed.rstrip('.')}.",
+                f"Signed: {entry.designed}. Observed{period}: {entry.observed.rstrip('.')}.",
                 Step("See the difference", f"{evidence.build_path('integration')}&show=observed#observed"),
                 subject=entry.subject,
                 since=entry.started_at,

@@ -25,18 +25,24 @@ QUEUE = Sql(QUEUES + " AND source.id = {}", "pk", output_field=JSONField())
 """An annotation of sources, for `judge_queue`."""
 
 
-def judge_queue(queue: Mapping[str, Any], now: datetime) -> Condition | None:
+def explain_doubt(queue: Mapping[str, Any], now: datetime) -> str:
+    if queue["trouble"]:
+        return f"The queue {queue['place']} can't be read"
+    if queue["looked_at"] and datetime.fromisoformat(queue["looked_at"]) < now - MAX_AGE:
+        return f"The queue {queue['place']} hasn't been read lately"
+    return ""
+
+
+def judge_queue(queue: Mapping[str, Any], now: datetime, *, total: int = 0) -> Condition | None:
+    """`total` counts the letters of all queues that share a badge."""
     place, waiting = queue["place"], queue["waiting"]
     step = Step("Open the queue", build_path("source", queue["id"]))
     condition = partial(Condition, Kind.DEAD_LETTER_QUEUE, step=step, environment_id=queue["environment_id"])
-    doubt = ""
-    if queue["trouble"]:
-        doubt = f"The queue {place} can't be read"
-    elif queue["looked_at"] and datetime.fromisoformat(queue["looked_at"]) < now - MAX_AGE:
-        doubt = f"The queue {place} hasn't been read lately"
+    doubt = explain_doubt(queue, now)
     if waiting or queue["open_since"]:
-        label = format_count(waiting, "dead letter") if waiting else "Dead letters"
+        letters = format_count(waiting, "dead letter") if waiting else "Dead letters"
+        label = format_count(total, "dead letter") if total else letters
         since = datetime.fromisoformat(queue["open_since"]) if queue["open_since"] else None
         detail = f"{doubt}, so there may be more. {queue['trouble']}".strip() if doubt else ""
-        return condition(Level.ATTENTION, label, f"{label} in {place}", detail, since=since)
+        return condition(Level.ATTENTION, label, f"{letters} in {place}", detail, since=since)
     return condition(Level.NOT_KNOWN, NOT_KNOWN, doubt, queue["trouble"]) if doubt else None

@@ -89,7 +89,9 @@ class Situation:
             live.judge_calls(reading, self._build_path("integration", reading.environment_id), now)
             for reading in self.readings
         ]
-        answers += [queues.judge_queue(queue, now) for queue in self.facts["queues"]]
+        total = sum(queue["waiting"] or 0 for queue in self.facts["queues"])
+        fullest_first = sorted(self.facts["queues"], key=lambda queue: -(queue["waiting"] or 0))
+        answers += [queues.judge_queue(queue, now, total=total) for queue in fullest_first]
         answers += [live.judge_override(override, self.slug) for override in self.facts["overrides"]]
         return [condition for condition in answers if condition]
 

@@ -95,7 +95,10 @@ def test_differences_show_both_values_and_are_announced_once(cora):
         comparing.compare(at=timezone.now() + timedelta(days=8))
         assert list_entries("different", "title") == []
     [notice] = Notice.objects.filter(person=cora, kind="observation.started")
-    assert "More load than expected (payments-api). Designed: 120 a minute. Observed: 500 a minute." in notice.text
+    assert (
+        "More load than expected (payments-api in Production). Designed: 120 a minute. Observed: 500 a minute."
+        in notice.text
+    )
 
 
 @pytest.mark.slow
