@@ -8,9 +8,10 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.operation_policies import format_pattern, list_own_policies
+from registry.design.record.repeats import repeats_mutations_by_accident
 
 from .graphql_operations import list_graphql_policies
-from .overrides import OverriddenRecord, Patch, apply_checked_patch, has_effect
+from .overrides import OverriddenRecord, Patch, apply_checked_patch, has_effect, narrow_to_environment
 
 
 def follow_operations(old: DesignRecord, new: DesignRecord, patch: Patch) -> dict[str, Any]:
@@ -46,7 +47,7 @@ def _identify_routes(contract: Contract) -> dict[str | None, tuple[str | None, s
 
 
 def fit_override(
-    record: DesignRecord, environment: str, patch: Patch
+    record: DesignRecord, environment: str, patch: Patch, *, made_for: DesignRecord | None = None
 ) -> tuple[OverriddenRecord | None, dict[str, str]]:
     """Return the record with what remains of the override, or None if that changes nothing.
 
@@ -55,6 +56,7 @@ def fit_override(
     contracts = {contract.name: contract for contract in record.contracts}
     overlay: OverriddenRecord | None = None
     misfits: dict[str, str] = {}
+    for_queries = {contract.name for contract in made_for.contracts if contract.reads_graphql} if made_for else set()
     for name, parts in sorted(patch["contracts"].items()):
         if name not in contracts:
             misfits[name] = f"There is no contract {name}."
@@ -65,13 +67,25 @@ def fit_override(
         for candidate in _iter_candidates(contracts[name], parts):
             fitting = overlay.patch["contracts"] if overlay else {}
             try:
-                overlay = apply_checked_patch(record, environment, {"contracts": fitting | {name: candidate}})
+                applied = apply_checked_patch(record, environment, {"contracts": fitting | {name: candidate}})
+                if name in for_queries and _retries_mutations(applied.record, environment, name, candidate):
+                    misfits[name] = f"Its retries were for the queries of {name}, and would now repeat mutations."
+                    continue
+                overlay = applied
                 break
             except InvalidRecord as error:
                 problem = error.problems[0]
                 subject = "" if problem.message[0].isupper() or problem.message[0].isdigit() else f"{problem.path} "
                 misfits.setdefault(name, f"{subject}{problem.message}.")
     return overlay if overlay and has_effect(overlay, record, environment) else None, misfits
+
+
+def _retries_mutations(record: DesignRecord, environment: str, name: str, parts: dict[str, Any]) -> bool:
+    retries = [values["retry"] for values in (parts, *parts.get("operations", {}).values()) if "retry" in values]
+    [contract] = [
+        contract for contract in narrow_to_environment(record, environment).contracts if contract.name == name
+    ]
+    return any(retry.get("max_retries") != 0 for retry in retries) and repeats_mutations_by_accident(contract)
 
 
 def _iter_candidates(contract: Contract, parts: dict[str, Any]) -> Iterator[dict[str, Any]]:

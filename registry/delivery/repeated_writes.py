@@ -8,6 +8,7 @@ from registry.design.record import DesignRecord, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies
 from registry.design.record.policy import EnvironmentPolicy, OperationPolicy, Policy
+from registry.design.streams import is_stream, list_streams
 
 from .operations import list_routes
 
@@ -27,7 +28,8 @@ def list_new_sentences(before: DesignRecord | None, record: DesignRecord) -> dic
     sentences = {}
     for contract in filter(has_retries, record.contracts):
         old = earlier.get(contract.name)
-        if old != contract and (old is None or not has_retries(old) or describe(old) != describe(contract)):
+        is_new = old != contract and (old is None or not has_retries(old) or describe(old) != describe(contract))
+        if is_new or repeats.repeats_mutations_by_accident(contract):
             sentences[contract.name or ""] = describe(contract)
     return sentences
 
@@ -69,6 +71,10 @@ def describe(contract: Contract) -> str:
     for own in contract.policy.environments:
         if own.environment and (different := _describe_attempts(contract, own.environment)) != common:
             sentences.append(f"In {own.environment}: {different}")
+    if repeats.repeats_mutations_by_accident(contract):
+        sentences.append("That includes every mutation.")
+    elif contract.traits.operation == "method" and list_streams(contract):
+        sentences.append("The SDKs repeat no stream.")
     return " ".join(sentences)
 
 
@@ -120,7 +126,7 @@ def _iter_writes(contract: Contract, environment: str) -> Iterator[tuple[str, Op
     writes = {
         f"{write.method or ''} {write.path}".strip(): write
         for write in listed
-        if write.path and write.method not in repeats.READS
+        if write.path and write.method not in repeats.READS and not is_stream(contract, write)
     }
     for name, write in sorted(writes.items()):
         yield name, write, served.get((write.method, format_pattern(write)), OperationPolicy())

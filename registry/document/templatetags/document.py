@@ -12,8 +12,10 @@ from registry.design.definitions import bodies
 from registry.design.record import message_retries
 from registry.design.record.contracts import BaseUrl, Contract
 from registry.design.record.events import Event
+from registry.design.record.operation_policies import find_operation
 from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.design.skeletons.further_metrics import list_further_metrics
+from registry.design.streams import is_stream
 from registry.design.writing.new_items import METHODS_WITH_BODY
 from registry.document import alert_coverage, note_places, safety, wording
 from registry.document.blocks.listing import build_tree
@@ -190,3 +192,12 @@ def format_pair_label(node: Node) -> str:
 def allow_breaks(name: str) -> SafeString:
     """Let a long name break between its words."""
     return SafeString(re.sub(r"(?<=[._/])(?=\w)", "<wbr>", escape(name)))
+
+
+@register.filter
+def is_for_stream(policy: Node) -> bool:
+    contract = policy.contract.stored if policy.contract else None
+    if contract is None or contract.traits.sdks != "apply_to_unary_calls":
+        return False
+    operation = find_operation(contract, policy.stored)
+    return operation is not None and is_stream(contract, operation)

@@ -7,6 +7,7 @@ from registry.delivery.differences import SettingChange
 from registry.design.alerts.changes import list_alert_changes
 from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.design.quantities.plurals import format_count, join_words
+from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.models import Environment, Override, ScheduledRelease
 from registry.services.live.plans import obstacles, risks
 from registry.services.live.plans.plan import Ending, Plan
@@ -40,7 +41,7 @@ def list_notes(plan: Plan) -> list[Note]:
         )
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
-        notes += _describe_cancellation(plan)
+        notes += [*_describe_cancellation(plan), *_describe_repeated_mutations(plan)]
         notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
         notes += map(describe_reverted_override, plan.reverted_overrides)
         if plan.step.action != Action.APPROVE:
@@ -50,6 +51,14 @@ def list_notes(plan: Plan) -> list[Note]:
     if plan.step.action == Action.APPROVE:
         notes.insert(0, _describe_approval(plan))
     return notes
+
+
+def _describe_repeated_mutations(plan: Plan) -> Iterator[Note]:
+    if plan.revision and plan.revision != plan.before.revision and plan.step.action != Action.APPROVE:
+        for contract in filter(repeats_mutations_by_accident, plan.revision.record.contracts):
+            yield Note(
+                f"In {plan.revision.version}, a mutation of {contract.name} can run more than once.", is_warning=True
+            )
 
 
 def describe_objection(plan: Plan) -> str:

@@ -1,0 +1,49 @@
+"""What pages say of streams and mutations, also after a rollback."""
+
+import pytest
+
+from registry.delivery import repeated_writes
+from registry.models import Integration, Override, Release
+from registry.services.live import overrides, releases
+from tests.console.browsing import sign_in, text
+from tests.overviews.company import Company
+from tests.overviews.transfers import build_contract, build_document, go_live
+
+pytestmark = pytest.mark.slow
+RETRY = {"max_retries": 2, "base_delay_ms": 100, "retry_on_network_errors": True}
+PROTO = """syntax = "proto3"; package a; message M {}
+service S { rpc Chat(stream M) returns (stream M); rpc Get(M) returns (M); }"""
+
+
+@pytest.fixture
+def company(ada, ann, zoe):
+    return Company(ada, ann, zoe)
+
+
+def release(company, protocol, own_policy, **fields):
+    policy = {"retry": RETRY, "timeouts": {"total_ms": 9_000}, "operations": [own_policy]}
+    go_live(company, "a", build_document(build_contract(protocol, "alpha", "beta", policy=policy, **fields)))
+    return Integration.objects.get().revisions.latest("number").record
+
+
+def test_no_page_promises_a_stream_retries_or_a_deadline(company, mallory):
+    own_policy = {"operation": "chat", "path": "/a.S/Chat", "idempotent": True, "timeouts": {"total_ms": 3_000}}
+    record = release(company, "grpc", own_policy, definition={"proto": PROTO})
+    live, design = (text(sign_in(mallory).get(f"/integrations/a/{page}/")) for page in ("live", "design"))
+    assert live.count("Worst case") == 1 and "the SDKs apply none of these values" in design
+    assert "Chat" not in repeated_writes.describe(record.contracts[0])
+
+
+@pytest.mark.parametrize(("max_retries", "is_kept"), [(4, False), (0, True)])
+def test_a_rollback_gives_mutations_no_retries_of_a_query(company, oncall, zoe, max_retries, is_kept):
+    definition = {"graphql": "type Query { search: Int } type Mutation { pay: Int }"}
+    own_policy = {"operation": "search", "retry": {"max_retries": 1}}
+    first = release(company, "graphql", own_policy | {"path": "/graphql", "idempotent": True}, definition=definition)
+    assert "every mutation" in repeated_writes.list_new_sentences(first, first)["alpha-beta"]
+    release(company, "graphql", own_policy, definition=definition, retries_only_queries=True)
+    patch = {"contracts": {"alpha-beta": {"operations": {"search": {"retry": {"max_retries": max_retries}}}}}}
+    overrides.begin(Integration.objects.get(), company.production, patch=patch, reason="Flaky", minutes=30, by=oncall)
+    dialog = text(sign_in(zoe).get("/integrations/a/live/roll-back/?environment=production&to=1"))
+    assert "In 1.0, a mutation of alpha-beta can run more than once." in dialog
+    releases.roll_back(Release.objects.get(environment=company.production, number=1), by=zoe, reason="Bad")
+    assert Override.objects.get().is_running == is_kept
