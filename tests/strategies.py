@@ -24,8 +24,8 @@ from registry.design.record.base import (
     UrlOrHost,
     YesNo,
 )
-from registry.design.record.contracts import StatusRange
 from registry.design.record.deadlines import Deadline
+from registry.design.record.error_rows import StatusRange
 from registry.design.record.notes import Digest, Pointer
 from registry.design.record.websockets import CloseStatus
 

@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 from pydantic import Field
 
 from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Timestamp, Uptake
-from registry.design.record.contracts import ErrorRow
+from registry.design.record.error_rows import ErrorRow
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
 from registry.design.record.topics import MessageRetry
 from registry.design.record.websockets import CloseAction, Resumption

@@ -181,10 +181,11 @@ def open_breaker(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
     minutes_by_contract = reported_minutes.load(integration.pk, before.environment_id)
     breakers = board.load_breakers(integration, before.environment)
-    names = [contract.name for contract in before.revision.record.contracts if contract.name]
+    contracts = before.revision.record.contracts
+    names = [contract.name for contract in contracts if contract.name and contract.traits.is_call]
     sentences = []
     for name in names:
-        if len(names) > 1:
+        if len(contracts) > 1:
             sentences.append(f"{name}:")
         is_open = name in breakers and all(breaker.is_open for breaker in breakers[name])
         sentences.append(effects.describe_opening(minutes_by_contract.get(name, []), is_open_everywhere=is_open))

@@ -60,7 +60,7 @@ def compile_settings(
 
 def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
     """Return only the parts of a record that its settings in an environment are compiled from. Releases differ only if
-    these do.
+    these do, or the list `streams`, which would need the whole definition.
     """
     contracts = (
         Contract(
@@ -123,7 +123,7 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         "idempotency_header": contract.idempotency_header,
         "reads_only": lists_only_reads(contract) or None,
         **{name: dump(getattr(policy, name)) for name in LIVE_PARTS},
-        "errors": [_compile_error(row) for row in dump(contract.applied_errors)],
+        "errors": _compile_errors(contract),
         "operations": [_compile_operation(*route, policy) for route in routes],
         "other_operations": [
             _drop_empty({"method": operation.method, "path": normalize_path(operation)})
@@ -182,8 +182,14 @@ def _compile_operation(operation: Operation, overrides: OperationPolicy, common:
     return _drop_empty(fields)
 
 
-def _compile_error(row: dict[str, Any]) -> dict[str, Any]:
-    return {name: row[name] for name in ("status", "code", "action") if name in row}
+def _compile_errors(contract: Contract) -> list[dict[str, Any]]:
+    """SDKs hand a row's code to the caller, so a status with several codes gets none."""
+    statuses = [row.status for row in contract.errors if row.status]
+    compiled = []
+    for row in dump(contract.applied_errors):
+        names = ("status", "action") if statuses.count(row.get("status")) > 1 else ("status", "code", "action")
+        compiled.append({name: row[name] for name in names if name in row})
+    return compiled
 
 
 def _compile_delays(retry: Backoff) -> dict[str, Any]:

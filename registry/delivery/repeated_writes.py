@@ -93,7 +93,7 @@ def _describe_answer(contract: Contract) -> str:
 def _describe_attempts(contract: Contract, environment: str) -> str:
     """A refusal with 429 and a failed connection don't count, because the provider has done nothing."""
     if contract.reads_graphql:
-        return "The SDKs send each mutation once, and each request that they can't read."
+        return "The SDKs send each mutation once, like any request they can't read, except after a refusal such as 429."
     by_sdks, by_files = defaultdict(list), defaultdict(list)
     common = contract.policy.for_environment(environment)
     writes = list(_iter_writes(contract, environment))

@@ -39,6 +39,11 @@ def explain_errors(contract: Contract) -> list[str]:
     if applied:
         rows = join_words([f"{row.code or 'the one without a code'} for {row.status}" for row in applied])
         sentences.append(f"Codes are for readers. For each status, services get the row that repeats least: {rows}.")
+    for row in applied:
+        if row not in contract.errors:
+            sentences.append(
+                f"Not every {row.status} is a duplicate, so they are told to escalate instead of skipping it."
+            )
     if any(row.covers(200) for row in contract.errors):
         sentences.append("The SDKs never retry an answer with status 200. Your own code has to act on its errors.")
     return sentences

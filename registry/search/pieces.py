@@ -14,7 +14,8 @@ from registry.design import secret_text
 from registry.design.fields.specs import get_spec
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
 from registry.design.record.base import Part, holds_parts, spell_duration
-from registry.design.record.contracts import Contract, ErrorRow, Operation
+from registry.design.record.contracts import Contract, Operation
+from registry.design.record.error_rows import ErrorRow
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.monitoring import AlertRoute, Metric

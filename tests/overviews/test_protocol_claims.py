@@ -47,3 +47,10 @@ def test_a_rollback_gives_mutations_no_retries_of_a_query(company, oncall, zoe, 
     assert "In 1.0, a mutation of alpha-beta can run more than once." in dialog
     releases.roll_back(Release.objects.get(environment=company.production, number=1), by=zoe, reason="Bad")
     assert Override.objects.get().is_running == is_kept
+
+
+@pytest.mark.parametrize(("protocol", "is_applied"), [("rest", True), ("websocket", False)])
+def test_an_override_says_if_no_sdk_applies_it(company, oncall, protocol, is_applied):
+    go_live(company, "a", build_document(build_contract(protocol, "alpha", "beta", policy={"retry": RETRY})))
+    page = text(sign_in(oncall).get("/integrations/a/live/open-breaker/"))
+    assert ("will fail at once" in page, "No SDK applies" in page) == (is_applied, not is_applied)

@@ -7,7 +7,7 @@ from integration_registry import bounds
 from integration_registry.settings import ErrorRow, parse_defaults
 
 from registry.delivery.document import compile_settings
-from registry.design.record import contracts, documents, policy
+from registry.design.record import documents, error_rows, policy
 from registry.models.live import releases
 from tests.landscape import build_document
 
@@ -32,12 +32,12 @@ def test_sdk_bounds_match_the_record() -> None:
 def test_sdk_choices_match_the_record() -> None:
     assert get_args(policy.Jitter) == bounds.JITTERS
     assert get_args(policy.LimitAction) == bounds.LIMIT_ACTIONS
-    assert get_args(contracts.ErrorAction) == bounds.ERROR_ACTIONS
+    assert get_args(error_rows.ErrorAction) == bounds.ERROR_ACTIONS
 
 
 @pytest.mark.parametrize("status", ["429", "502/503", "500-504", "5xx", "UNAVAILABLE", "4xx"])
 def test_a_row_of_the_error_table_covers_the_same_statuses(status: str) -> None:
-    ours, theirs = contracts.ErrorRow(status=status), ErrorRow(status, None, None)
+    ours, theirs = error_rows.ErrorRow(status=status), ErrorRow(status, None, None)
     assert [code for code in range(100, 600) if theirs.covers(code)] == [
         code for code in range(100, 600) if ours.covers(code)
     ]

@@ -11,7 +11,7 @@ from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
-from registry.design.record.contracts import ErrorRow
+from registry.design.record.error_rows import ErrorRow
 from registry.document import table_layouts
 from registry.document.inputs import typed_values
 from registry.document.nodes import NEW_ROW, Node

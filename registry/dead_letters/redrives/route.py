@@ -16,7 +16,8 @@ from django.db.models.functions import Coalesce, Concat
 from registry.brokers import BROKERS
 from registry.design.record import DesignRecord
 from registry.design.record.base import to_seconds
-from registry.design.record.contracts import Contract, ErrorRow
+from registry.design.record.contracts import Contract
+from registry.design.record.error_rows import ErrorRow
 from registry.design.record.topics import Topic
 from registry.models import DeadLetterSource, RedriveJob, Release, SourceDestination
 from registry.services.live import board, releases

@@ -8,7 +8,8 @@ from ..diff import Change, compare
 from ..diff.matching import find_shared_keys, match, match_full_keys
 from ..fields.specs import find_spec
 from ..record import DesignRecord, documents, labels, pointers
-from ..record.contracts import BaseUrl, Contract, ErrorRow, Operation
+from ..record.contracts import BaseUrl, Contract, Operation
+from ..record.error_rows import ErrorRow
 from ..record.findings import InvalidRecord
 from ..row_order import does_order_matter, merge_order
 from . import merging

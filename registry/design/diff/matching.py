@@ -8,7 +8,8 @@ from typing import Any, Generic, NamedTuple, TypeVar
 from ..record import pointers
 from ..record.base import Part
 from ..record.columns import Column
-from ..record.contracts import ErrorRow, Operation
+from ..record.contracts import Operation
+from ..record.error_rows import ErrorRow
 
 MIN_SIMILARITY = 0.7
 """The minimum share of equal values for items with different names to be matched."""

@@ -5,7 +5,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ..definitions.graphql_operations import complete_operation
-from ..record.contracts import Authentication, Contract, ErrorRow, Operation
+from ..record.contracts import Authentication, Contract, Operation
+from ..record.error_rows import ErrorRow
 from .consequence import (
     MAX_NAMED,
     Consequence,

@@ -1,8 +1,6 @@
 """Section 3 of the document: what is called, how, and what each answer means."""
 
-from typing import Annotated, ClassVar, Literal
-
-from pydantic import Field
+from typing import ClassVar, Literal
 
 from .base import (
     Code,
@@ -18,7 +16,6 @@ from .base import (
     UrlOrHost,
     YesNo,
     add_scheme,
-    build_pattern_validator,
     list_field,
     optional_field,
     plain_field,
@@ -26,6 +23,7 @@ from .base import (
 from .classification import Classification
 from .columns import MAX_COLUMNS, Column
 from .deadlines import Deadline
+from .error_rows import ErrorRow, choose_rows
 from .meanings import (
     BREAKS_ACCESS,
     BREAKS_READERS,
@@ -45,8 +43,6 @@ from .policy import Policy
 from .protocols import Protocol, Traits, get_traits
 from .websockets import CloseCode, Frame, Resumption
 
-FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
-ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
 AuthenticationType = Literal[
     "bearer_jwt",
     "api_key",
@@ -68,27 +64,6 @@ FileFormat = Literal["csv", "json", "ndjson", "xml", "parquet", "avro", "fixed_w
 ExchangeType = Literal["direct", "topic", "fanout", "headers"]
 Side = Literal["consumer", "provider"]
 Delimiter = Literal["comma", "semicolon", "tab", "pipe"]
-ErrorAction = Literal[
-    "fix_request",
-    "refresh_credentials_and_retry_once",
-    "alert_and_stop",
-    "check_resource",
-    "skip_as_duplicate",
-    "escalate",
-    "back_off_retry_after",
-    "retry_with_backoff",
-    "fail_fast",
-]
-StatusRange = Annotated[
-    str,
-    Field(max_length=20),
-    build_pattern_validator(
-        "status",
-        r"[A-Z][A-Z_]{1,18}|[1-5](?:\d\d|xx)(?:[-/][1-5]\d\d)?",
-        "is not a status",
-        "Write 429, 5xx, 502/503 or 500-599; for gRPC a code such as UNAVAILABLE.",
-    ),
-]
 _SOURCE_CHANGE = OnChange(added="harmless", changed=Compared("source"), removed=BREAKS_USERS)
 
 
@@ -372,37 +347,6 @@ class Definition(Part):
     """Files: how the writer learns that a file was accepted."""
 
 
-class ErrorRow(Part):
-    """What the consumer does when the provider returns this error."""
-
-    TITLE: ClassVar[str] = "Error"
-    KEY: ClassVar[str | None] = "status"
-    ON_CHANGE = HARMLESS
-
-    status: StatusRange | None = optional_field("429")
-    """An HTTP status, a range such as 5xx, or a gRPC code."""
-    code: Line | None = optional_field("RATE_LIMITED")
-    """The provider's error code. A status can have a row for each code. Services follow the one that repeats least."""
-    action: ErrorAction | None = optional_field("back_off_retry_after")
-    """What the consumer does. Its client library follows this. A retry waits as the contract's retries say."""
-    notes: Line | None = optional_field("Wait as long as Retry-After says.", is_wording=True)
-    """Additional information."""
-
-    @property
-    def full_key(self) -> str | None:
-        return f"{self.status} {self.code}" if self.status and self.code else self.status
-
-    def covers(self, status: int) -> bool:
-        """Whether this row applies to `status`: 502/503 lists two, 500-504 and 5xx are ranges."""
-        text = self.status or ""
-        if "/" in text:
-            return str(status) in text.split("/")
-        low, _, high = text.partition("-")
-        if high:
-            return low.isdigit() and int(low) <= status <= int(high)
-        return text == str(status) or (text.endswith("xx") and text[0] == str(status)[0])
-
-
 class Contract(Part):
     """How the consumer calls the provider."""
 
@@ -493,23 +437,7 @@ class Contract(Part):
     @property
     def applied_errors(self) -> tuple[ErrorRow, ...]:
         """For each status, the row that repeats least. Clients don't read the provider's codes."""
-        rows: dict[str | int, ErrorRow] = {}
-        for index, row in enumerate(self.errors):
-            key = row.status or index
-            if key not in rows or self._rank_repeats(row) < self._rank_repeats(rows[key]):
-                rows[key] = row
-        return tuple(rows.values())
-
-    def _rank_repeats(self, row: ErrorRow) -> int:
-        if row.action in FORBID_RETRY:
-            # Skipping would let the other errors of this status pass for work that is done.
-            return 1 if row.action == "skip_as_duplicate" else 0
-        if row.action in ASK_FOR_RETRY:
-            return 5
-        if row.action == "refresh_credentials_and_retry_once":
-            return 3
-        # The remaining rows leave the decision to the list of retried statuses.
-        return 4 if any(map(row.covers, self.policy.retry.retry_on_statuses)) else 2
+        return choose_rows(self.errors, self.policy.retry.retry_on_statuses)
 
     def find_error_row(self, status: int) -> ErrorRow | None:
         """Return the row of the error table that applies to `status`. Exact rows take precedence over ranges."""

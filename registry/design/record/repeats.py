@@ -2,7 +2,8 @@
 
 from dataclasses import dataclass
 
-from .contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract, Operation
+from .contracts import Contract, Operation
+from .error_rows import ASK_FOR_RETRY, FORBID_RETRY
 from .operation_policies import list_ordinary_operations, list_own_policies, normalize_path
 from .policy import OperationPolicy, Retry
 

@@ -10,8 +10,9 @@ from ..flows import has_opposite_contracts
 from ..record import DesignRecord, labels
 from ..record.base import Part, format_duration, to_seconds
 from ..record.consistency import Consistency
-from ..record.contracts import Authentication, Contract, Definition, ErrorRow, Operation
+from ..record.contracts import Authentication, Contract, Definition, Operation
 from ..record.deduplication import Deduplication
+from ..record.error_rows import ErrorRow
 from ..record.events import Event
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Sampling, Tracing

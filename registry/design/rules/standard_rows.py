@@ -2,7 +2,7 @@
 
 import re
 
-from ..record.contracts import ErrorRow
+from ..record.error_rows import ErrorRow
 from ..record.monitoring import Metric
 
 ENVIRONMENTS = ("local", "staging", "production")

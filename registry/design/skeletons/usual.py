@@ -8,7 +8,8 @@ from typing import Any
 
 from ..record import DesignRecord, documents
 from ..record.answers import find_answer
-from ..record.contracts import FORBID_RETRY, Contract, ErrorRow
+from ..record.contracts import Contract
+from ..record.error_rows import FORBID_RETRY, ErrorRow
 from ..record.events import Event
 from ..record.policy import LIMITS_BY_ACTION
 from ..writing.new_items import METHODS_WITH_BODY

@@ -7,8 +7,9 @@ from typing import Any
 
 from registry.design.definitions.paths import PARAMETER
 from registry.design.record import DesignRecord, labels
-from registry.design.record.contracts import Authentication, Contract, ErrorRow, Operation
+from registry.design.record.contracts import Authentication, Contract, Operation
 from registry.design.record.derived_values import list_named_operations
+from registry.design.record.error_rows import ErrorRow
 
 from .base import CannotExport, to_identifier
 from .markdown import Cover

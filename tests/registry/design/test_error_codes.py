@@ -4,6 +4,7 @@ from itertools import permutations
 
 import pytest
 
+from registry.delivery.document import compile_settings
 from registry.design import diff
 from registry.design.record import documents, pointers
 from registry.design.rules import check
@@ -56,3 +57,8 @@ def test_exports_keep_every_code():
     record = build_record(LOCKED, DONE, TAKEN)
     imported = importers.read(export("markdown", record), "a.md")
     assert imported.document["contracts"][0]["errors"] == [LOCKED, DONE, TAKEN]
+
+
+def test_no_other_error_of_a_status_passes_for_a_duplicate():
+    served = compile_settings(build_record(DONE, LOCKED), "production")["contracts"]["api"]
+    assert served["errors"] == [{"status": "409", "action": "escalate"}]

@@ -7,8 +7,9 @@ from registry.design.quantities.plurals import format_count
 
 from ...quantities.plurals import join_words
 from ...record import labels
-from ...record.contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract
+from ...record.contracts import Contract
 from ...record.durations import format_ms, format_waits
+from ...record.error_rows import ASK_FOR_RETRY, FORBID_RETRY
 from ...record.findings import Repair, Severity
 from ...record.operation_policies import list_ordinary_operations
 from ...record.policy import DAY_MS, Backoff, Retry

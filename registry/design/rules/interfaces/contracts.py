@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from ...quantities.plurals import join_words
 from ...record import DesignRecord, labels, pointers
 from ...record.base import Part, format_duration, to_seconds
-from ...record.contracts import ASK_FOR_RETRY, Authentication, BaseUrl, Contract, ErrorRow, Operation
+from ...record.contracts import Authentication, BaseUrl, Contract, Operation
 from ...record.derived_values import list_named_operations
 from ...record.documents import dump
+from ...record.error_rows import ASK_FOR_RETRY, ErrorRow
 from ...record.findings import Repair, Severity
 from ...record.protocols import SCHEMES, get_traits
 from ...record.repeats import UNSAFE_METHODS

@@ -5,7 +5,17 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any, get_args
 
-from registry.design.record import answers, contracts, events, monitoring, ordering, overview, topics, topology
+from registry.design.record import (
+    answers,
+    contracts,
+    error_rows,
+    events,
+    monitoring,
+    ordering,
+    overview,
+    topics,
+    topology,
+)
 from registry.design.record.base import Part, Trait, list_fields_with
 from registry.design.record.classification import Classification
 from registry.design.record.columns import Column
@@ -379,7 +389,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         {
             "http status": single_parser("status", parse_status),
             "error code": single_parser("code"),
-            "consumer action": build_choice_parser("action", contracts.ErrorAction),
+            "consumer action": build_choice_parser("action", error_rows.ErrorAction),
             "notes": single_parser("notes"),
         },
     ),

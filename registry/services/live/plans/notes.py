@@ -41,7 +41,7 @@ def list_notes(plan: Plan) -> list[Note]:
         )
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
-        notes += [*_describe_cancellation(plan), *_describe_repeated_mutations(plan)]
+        notes += [*_describe_cancellation(plan), *_describe_repeated_mutations(plan), *_describe_unapplied(plan)]
         notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
         notes += map(describe_reverted_override, plan.reverted_overrides)
         if plan.step.action != Action.APPROVE:
@@ -59,6 +59,15 @@ def _describe_repeated_mutations(plan: Plan) -> Iterator[Note]:
             yield Note(
                 f"In {plan.revision.version}, a mutation of {contract.name} can run more than once.", is_warning=True
             )
+
+
+def _describe_unapplied(plan: Plan) -> Iterator[Note]:
+    if plan.step.action != Action.BEGIN_OVERRIDE or plan.revision is None:
+        return
+    for contract in plan.revision.record.contracts:
+        if not contract.traits.is_call and (not plan.step.patch or contract.name in plan.step.patch["contracts"]):
+            advice = "An override only takes effect where the service's own code reads the value."
+            yield Note(f"No SDK applies the settings of {contract.name}.", advice)
 
 
 def describe_objection(plan: Plan) -> str:

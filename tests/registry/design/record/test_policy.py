@@ -4,7 +4,8 @@ error table.
 
 import pytest
 
-from registry.design.record.contracts import Contract, ErrorRow
+from registry.design.record.contracts import Contract
+from registry.design.record.error_rows import ErrorRow
 from registry.design.record.policy import CircuitBreaker, EnvironmentPolicy, Policy, Retry, Timeouts
 
 

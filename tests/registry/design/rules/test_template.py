@@ -113,6 +113,7 @@ def test_services_get_the_derived_values() -> None:
     assert (operation["name"], operation["path"]) == ("post-refunds", "/refunds")
     topic = settings["topics"]["refunds.completed"]
     assert (topic["kind"], topic["key"], topic["dead_letter"]) == ("topic", "tenantId", "refunds.dlq")
+    assert settings["contracts"]["refund-status"].pop("streams") is not None
     assert compile_settings(extract_served_part(record, "production"), "production") == settings
     assert documents.dump(RECORD) == FILLED
 
