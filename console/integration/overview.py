@@ -159,7 +159,11 @@ def _describe_promises(
 ) -> dict[str, Any]:
     problems = [problem for problem in situation.problems if problem.environment_id in (None, environment.pk)]
     others = [promise for promise in promises if not promise.is_problem and not promise.is_installation_wide]
-    lines = fold(promise for promise in others if shows_all or not promise.is_told_elsewhere)
+    # An outage has its banner instead of a row, so the levels that it breaks keep theirs.
+    kept_kinds = [Kind.SERVICE_LEVEL] if any(problem.is_outage for problem in problems) else []
+    lines = fold(
+        promise for promise in others if shows_all or not promise.is_told_elsewhere or promise.kind in kept_kinds
+    )
     shared_gaps = list({promise.evidence: promise for promise in promises if promise.is_installation_wide}.values())
     # The whole installation shares the servers of alerts, so they don't show that this integration is connected.
     is_observed = any(promise.observed_at for promise in others if promise.kind != Kind.ALERT)
@@ -171,7 +175,7 @@ def _describe_promises(
     return {
         "problems": shorten([problem for problem in problems if not problem.is_outage], MAX_PROBLEMS, "problems"),
         "promises": [line for line in lines if line not in met_lines],
-        "met_count": len(met_lines),
+        "met_count": sum(promise.state == State.HOLDS for promise in others) if met_lines else 0,
         "shared_gaps": shared_gaps,
         "has_promises": bool(promises),
     }

@@ -35,6 +35,8 @@ class Status:
     icon: str
     text: str
     is_in_header: bool = False
+    path: str = ""
+    """Where the problem is explained."""
 
     def render(self) -> SafeString:
         return format_html('<span class="badge is-{}">{}{}</span>', self.tone, render_icon(self.icon), self.text)
@@ -51,7 +53,7 @@ def decide(row: Any, situation: Situation | None = None) -> Status:
     situation = situation or Situation(row)
     if situation.problems:
         worst = situation.problems[0]
-        return Status(*LOOKS[worst.level], worst.label, is_in_header=not worst.is_outage)
+        return Status(*LOOKS[worst.level], worst.label, is_in_header=not worst.is_outage, path=worst.step.path)
     by_design = decide_by_design(row.state, row.current_state, is_live=row.is_live)
     if situation.overdue_ids and by_design.tone == "quiet":
         return Status("quiet", "dashed", "Live, not checked", is_in_header=True)

@@ -13,6 +13,7 @@ from registry.models import (
     Environment,
     Integration,
     Judgement,
+    ObservedReading,
     Person,
     StoredCondition,
     System,
@@ -248,3 +249,12 @@ def test_a_release_check_does_not_pass_on_what_cannot_be_read(running, ada):
         Alertmanager.objects.update(problem=trouble)
         checks = release_checks.check_release(integration, integration.in_force, production)
         assert [check.state for check in checks if check.name in ("alerts", "dead_letters")] == [state, state]
+
+
+def test_telemetry_that_is_no_longer_read_is_a_problem_everywhere(running):
+    running.release()
+    place = {"integration": running.integration, "environment": running.company.production, "contract": CONTRACT}
+    ObservedReading.objects.create(
+        **place, read_at=timezone.now() - timedelta(minutes=6), reading={"calls": 100, "source": "Mesh"}
+    )
+    assert running.read_all(has_worker=False) == "attention"

@@ -160,9 +160,9 @@ class Outage:
 
     @property
     def is_start_known(self) -> bool:
-        """The minutes that SDKs report are only kept for a while."""
+        """The minutes that SDKs report are only kept for a while, and telemetry may have had a gap."""
         is_old = self.since < timezone.now() - TRAFFIC_RETENTION + timedelta(minutes=2)
-        return not (is_old and self.callers[0].has_sdk)
+        return self.callers[0].has_sdk and not is_old
 
     @property
     def is_recovering(self) -> bool:

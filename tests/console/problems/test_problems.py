@@ -195,6 +195,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     assert page.context["rows"] == []
     assert "The service returned status 500." in text(page)
     assert "Order Service : 40 % of 500 calls failed" in text(page)
+    assert "starting at least" in text(page), "telemetry may have had a gap"
     assert "Contact the team Payments" in text(page)
     assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Send an e-mail", [])], (
         "no SDK would follow an override"

@@ -1,5 +1,6 @@
 """Finds what may have a problem, so that a page judges only a few integrations."""
 
+from datetime import timedelta
 from typing import Any
 
 from django.utils import timezone
@@ -10,6 +11,7 @@ from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.owners import OWNERS
 from registry.services.monitoring.promises import live, queues
 from registry.services.monitoring.waiting_letters import WAITING
+from registry.telemetry.current import WINDOW_S
 
 MAX_STORED = 1_000
 _SUSPECTS = f"""
@@ -25,6 +27,8 @@ _SUSPECTS = f"""
             JOIN registry_environment environment ON coalesce(environment.id = environment_id, is_production)
             WHERE ended_at IS NULL AND greatest(seen_at, polled_at) >= %(heard_since)s
         UNION ALL SELECT integration_id, NULL, environment_id, 1 FROM registry_override WHERE ended_at IS NULL
+        UNION ALL (SELECT integration_id, NULL, environment_id, 2 FROM registry_observedreading
+            WHERE read_at < %(observed_since)s LIMIT %(stored)s)
         UNION ALL SELECT integration_id, CASE WHEN integration_id IS NULL THEN source.id END, environment_id, 1
             FROM registry_deadlettersource source JOIN registry_broker broker ON broker.id = broker_id
             WHERE source.is_active AND broker.is_active AND (
@@ -56,5 +60,6 @@ def list_suspects(team_slugs: list[str], *, only_own: bool, limit: int) -> list[
         stored=max(MAX_STORED, 10 * limit),
         urgent=list(live.URGENT_SEVERITIES),
         heard_since=timezone.now() - REPEATED_WITHIN,
+        observed_since=timezone.now() - timedelta(seconds=WINDOW_S),
         read_since=timezone.now() - queues.MAX_AGE,
     )
