@@ -108,6 +108,9 @@ as a multiple of that of release 0.9.0; medians of {options.rounds} rounds in tu
 {performance.name_misses(ratios, GOAL)}
 
 With {size}, {sentence} Failing calls wait for no round.
+
+The query for an integration also reads its conditions, and PostgreSQL takes longer to plan that than to run it.
+A team's page judges its integrations as *Problems* does.
 """
     print(text)
     if options.write:

@@ -153,11 +153,12 @@ def test_an_address_with_a_version_still_opens_the_document(approved, ann):
     assert "Document history" in text(page)
 
 
+KEYED = {"name": "a", "protocol": "rest", "idempotent": True, "idempotency_header": "Idempotency-Key"}
+
+
 def build_contract(total_ms=None, **retry):
-    policy = {"retry": retry, "timeouts": {"total_ms": total_ms}}
-    return Contract.model_validate(
-        {"name": "a", "protocol": "rest", "expected_requests_per_minute": 100, "policy": policy}
-    )
+    policy = {"retry": retry | {"retry_on_network_errors": True}, "timeouts": {"total_ms": total_ms}}
+    return Contract.model_validate({**KEYED, "expected_requests_per_minute": 100, "policy": policy})
 
 
 def test_the_time_line_has_attempts_and_waits_until_the_total_timeout():
@@ -196,10 +197,10 @@ def test_the_override_form_draws_the_typed_policy_beside_the_served_one(approved
 
 
 def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
-    retry = {"max_retries": 1, "base_delay_ms": 100, "attempt_timeout_ms": 1_000}
+    retry = {"max_retries": 1, "base_delay_ms": 100, "attempt_timeout_ms": 1_000, "retry_on_network_errors": True}
     operations = [{"operation": "export", "retry": {"max_retries": 0, "attempt_timeout_ms": 60_000}}]
     policy = {"retry": retry, "retry_budget": {"share_percent": 20}, "operations": operations}
-    picture = policy_picture.draw(Contract.model_validate({"name": "a", "policy": policy}))
+    picture = policy_picture.draw(Contract.model_validate({**KEYED, "policy": policy}))
     assert picture is not None
     (common, common_bars, _), (export, export_bars, _) = picture.rows
     assert common.sentence.endswith("keeps the extra load on a failing provider to about 20 %.")
