@@ -54,3 +54,12 @@ def test_an_override_says_if_no_sdk_applies_it(company, oncall, protocol, is_app
     go_live(company, "a", build_document(build_contract(protocol, "alpha", "beta", policy={"retry": RETRY})))
     page = text(sign_in(oncall).get("/integrations/a/live/open-breaker/"))
     assert ("will fail at once" in page, "No SDK applies" in page) == (is_applied, not is_applied)
+
+
+@pytest.mark.parametrize("protocol", ["rest", "websocket"])
+def test_a_review_gives_only_calls_a_worst_case(company, zoe, protocol):
+    for total_ms, step in ((3_000, company.approve), (9_000, company.submit)):
+        policy = {"retry": RETRY | {"attempt_timeout_ms": total_ms // 4}, "timeouts": {"total_ms": total_ms}}
+        step("a", document=build_document(build_contract(protocol, "alpha", "beta", policy=policy)))
+    page = text(sign_in(zoe).get("/integrations/a/review/")).lower()
+    assert ("worst-case" in page or "worst case" in page) == (protocol == "rest")

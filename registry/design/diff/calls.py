@@ -9,6 +9,7 @@ from ..record.durations import format_ms, format_seconds
 from ..record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies, narrow_to_operation
 from ..record.policy import OperationPolicy, Policy, Retry
 from ..record.repeats import UNSAFE_METHODS, build_call, is_repeated_by_files, retries_doubtful_failures
+from ..streams import has_only_streams
 from .consequence import (
     Consequence,
     Verdict,
@@ -54,8 +55,15 @@ def _compute_peak_load(policy: Policy) -> int | None:
     return None if allowed is None or attempts is None else allowed * attempts
 
 
+def _compute_worst_case(contract: Contract, policy: Policy) -> float | None:
+    """A connection stays open, so no timeout limits it."""
+    if contract.traits.operation == "frame" or has_only_streams(contract):
+        return None
+    return compute_longest_ms(policy)
+
+
 KEY_MEASURES = (
-    Measure("worst-case time per call", "retry", format_ms, "worse", lambda _, policy: compute_longest_ms(policy)),
+    Measure("worst-case time per call", "retry", format_ms, "worse", _compute_worst_case),
     Measure(
         "calls to the provider at worst", "retry", format_integer, "worse", lambda _, policy: policy.retry.attempts
     ),

@@ -211,7 +211,9 @@
   wrong_until: 0.9.0
   differences: []
 
-- reason: A queue with dead letters held, and so did an alert without input. A removed rule counted as not set up.
+- reason: >-
+    A queue with dead letters held, and an unreadable one failed. An alert held without input or receiver, or while the
+    rules API failed. A removed rule, route, secret or scrape counted as not set up.
   test: tests/alerting/test_promises.py::test_each_broken_part_changes_exactly_its_promises
   wrong_until: 0.9.0
   differences: []
@@ -223,5 +225,10 @@
 
 - reason: The checks of alerts and dead letters passed although their servers couldn't be read.
   test: tests/overviews/test_one_answer.py::test_a_release_check_does_not_pass_on_what_cannot_be_read
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: A connection that stays open had a worst-case time per call.
+  test: tests/overviews/test_protocol_claims.py::test_a_review_gives_only_calls_a_worst_case
   wrong_until: 0.9.0
   differences: []
