@@ -11,7 +11,8 @@ import pytest
 from tests.sdk.released.checkouts import COMMITS, TODAY
 
 NEW_OPTIONAL_ARGUMENTS = {
-    "Integration.report": r"(caller_timeouts|refused): bool =, |whole_calls: bool \| None =, |, messages: bool ="
+    "Integration.report": r"(caller_timeouts|refused): bool =, |whole_calls: bool \| None =, "
+    r"|, (messages|consumer_state): bool ="
 }
 
 
