@@ -73,6 +73,7 @@ def _move_into_cards(board: Board, rows: list[Row], cards: list[outage_cards.Car
     for card in reversed(cards):
         for caller in card.outage.callers:
             cards_by_integration[caller.integration] = card
+        for caller in (*card.outage.callers, *card.outage.elsewhere):
             told_places.add((caller.integration, caller.environment.pk, caller.reading.contract))
     remaining = []
     for row in rows:

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.models import InstanceReport, Release
+from registry.models import Environment, InstanceReport, Release
 from registry.services.live import overrides
 from registry.services.live.instances import Refusal
 from registry.services.monitoring.promises import storing
@@ -242,6 +242,8 @@ def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, onca
     assert len(list_cards(oncall)) == 1 and "Also in Staging" in text(sign_in(oncall).get("/problems/"))
     of_staging = text(sign_in(oncall).get(f"/integrations/{SLUG}/?environment=staging"))
     assert "Also in Production" in of_staging and "100 % of 100 calls" in of_staging and "50 % of" not in of_staging
+    Environment.objects.update(is_production=True)
+    assert [(len(card.outage.elsewhere), card.further) for card in list_cards(oncall)] == [(1, [])]
 
 
 def test_an_alert_that_outlasts_its_outage_is_not_red(approved, oncall):
