@@ -20,9 +20,12 @@ from registry.access import permissions
 from registry.models import Environment, Integration, LoadedRoutes, Person
 from registry.services.accounts import tokens
 from registry.services.monitoring.alerting import connections, set_up
-from registry.services.monitoring.alerting.evidence import Servers, load_servers
 from registry.services.monitoring.observations import servers as telemetry
 from registry.services.monitoring.server_access import Access
+from registry.services.server_readings import (
+    Servers,
+    load_servers,
+)
 from registry.support import sdk_packages
 from registry.support.errors import Conflict, Invalid
 

@@ -36,9 +36,11 @@ from registry.services.live.plans.plan import Plan, build_overlay
 from registry.services.live.plans.planning import plan_retirement
 from registry.services.live.plans.risks import list_missing_urls
 from registry.services.live.plans.state import Action, Step
-from registry.services.monitoring.alerting.evidence import load_servers
-from registry.services.monitoring.alerting.states import explain_unread
-from registry.services.monitoring.promises import queues
+from registry.services.server_readings import (
+    explain_unread,
+    explain_unread_queue,
+    load_servers,
+)
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 
@@ -297,8 +299,8 @@ def _check_dead_letters(integration: Integration, environment: Environment) -> C
     if failed_count:
         text = f"Messages that failed in {environment.name} in the last two hours: {failed_count:,}."
         return Check("dead_letters", "failed", text, "Fix the cause first.")
-    for queue in sources.values_list(queues.QUEUE, flat=True):
-        if doubt := queues.explain_doubt(queue, timezone.now()):
+    for source in sources:
+        if doubt := explain_unread_queue(source.place, source.trouble, source.looked_at, timezone.now()):
             return Check("dead_letters", "not_checked", f"{doubt}.")
     return Check("dead_letters", "passed", f"No messages failed in {environment.name} in the last two hours.")
 

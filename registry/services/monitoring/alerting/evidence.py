@@ -4,10 +4,12 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from django.conf import settings
-
 from registry.formats.monitoring.routing_tree import LoadedRoute
-from registry.models import Alertmanager, Environment, Integration, LoadedRoutes, LoadedRules, RuleReading
+from registry.models import Environment, Integration, LoadedRoutes, LoadedRules
+from registry.services.server_readings import (
+    Servers,
+    load_servers,
+)
 
 
 class RuleSet(NamedTuple):
@@ -24,14 +26,6 @@ class RuleSet(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Servers:
-    """The Prometheus and the Alertmanager that answer for one environment."""
-
-    prometheus: RuleReading | None
-    alertmanager: Alertmanager | None
-
-
-@dataclass(frozen=True, slots=True)
 class AlertEvidence:
     servers: Servers
     rule_sets: Sequence[RuleSet] = ()
@@ -44,26 +38,6 @@ class AlertEvidence:
     def routes(self) -> list[LoadedRoute]:
         assert self.servers.alertmanager is not None
         return [*map(LoadedRoute._make, self.servers.alertmanager.common_routes), *self.own_routes]
-
-
-def load_servers(environment: Environment) -> Servers:
-    """The files cover all environments, so production's servers stand in where an environment has no rules."""
-    readings = list(RuleReading.objects.select_related("server__environment"))
-    by_environment = {reading.server.environment: reading for reading in readings if reading.server}
-    candidates = [by_environment[place] for place in list_answering(environment, by_environment)]
-    if settings.PROMETHEUS_URL:
-        candidates += [reading for reading in readings if reading.server is None]
-    alertmanagers = {server.environment: server for server in Alertmanager.objects.select_related("environment")}
-    return Servers(
-        max(candidates, key=lambda reading: reading.has_rules, default=None),
-        next((alertmanagers[place] for place in list_answering(environment, alertmanagers)), None),
-    )
-
-
-def list_answering(environment: Environment | None, connected: Collection[Environment]) -> list[Environment]:
-    """Return the connected environments whose servers are asked: this environment first, then production."""
-    candidates = [place for place in connected if place == environment or place.is_production]
-    return sorted(candidates, key=lambda place: (place != environment, place.distance))
 
 
 def load_evidence(integration_ids: Collection[int], environment: Environment) -> dict[int, AlertEvidence]:

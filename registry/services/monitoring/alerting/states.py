@@ -13,9 +13,11 @@ from registry.formats.monitoring.alertmanager import REGISTRY
 from registry.formats.monitoring.routing_tree import UnknownPattern, find_routes, is_matched
 from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.variants import Variant, list_variants, select_variants
-from registry.models import Alertmanager, Environment, RuleReading
-from registry.models.monitoring.alerts import READING_LASTS
+from registry.models import Environment
 from registry.services.monitoring.alerting.evidence import AlertEvidence, RuleSet
+from registry.services.server_readings import (
+    explain_unread,
+)
 
 
 class State(StrEnum):
@@ -95,17 +97,6 @@ def count_unsigned_alerts(states: list[AlertState], environment: Environment, ev
         plan = state.variant.plan
         loaded -= {plan.hash_alert(alert) for alert in plan.alerts}
     return len(loaded)
-
-
-def explain_unread(name: str, server: RuleReading | Alertmanager | None, now: datetime) -> str:
-    """Say why nothing is known from a server. Its error may name hosts, so only the set-up page shows that."""
-    if server is None:
-        return f"{name} is not connected."
-    if server.problem:
-        return f"{name} can't be read."
-    if server.read_at is None:
-        return f"{name} hasn't been read yet."
-    return f"{name} hasn't been read lately." if server.read_at < now - READING_LASTS else ""
 
 
 def _select_rule_sets(evidence: AlertEvidence, environment: Environment) -> list[RuleSet]:

@@ -1,7 +1,7 @@
 """Whether dead letters wait in a queue."""
 
 from collections.abc import Mapping
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import partial
 from typing import Any
 
@@ -13,9 +13,11 @@ from registry.models.sql import Sql
 from registry.services.monitoring.promises.condition import NOT_KNOWN, Condition
 from registry.services.monitoring.promises.promise import Kind, Step
 from registry.services.monitoring.waiting_letters import WAITING
+from registry.services.server_readings import (
+    explain_unread_queue,
+)
 from registry.support.page_paths import build_path
 
-MAX_AGE = timedelta(minutes=5)
 QUEUES = f"""
     SELECT jsonb_build_object('id', source.id, 'place', place, 'environment_id', environment_id, 'waiting', {WAITING},
         'open_since', open_since, 'looked_at', looked_at, 'trouble', source.trouble)
@@ -25,20 +27,13 @@ QUEUE = Sql(QUEUES + " AND source.id = {}", "pk", output_field=JSONField())
 """An annotation of sources, for `judge_queue`."""
 
 
-def explain_doubt(queue: Mapping[str, Any], now: datetime) -> str:
-    if queue["trouble"]:
-        return f"The queue {queue['place']} can't be read"
-    if queue["looked_at"] and datetime.fromisoformat(queue["looked_at"]) < now - MAX_AGE:
-        return f"The queue {queue['place']} hasn't been read lately"
-    return ""
-
-
 def judge_queue(queue: Mapping[str, Any], now: datetime, *, total: int = 0) -> Condition | None:
     """`total` counts the letters of all queues that share a badge."""
     place, waiting = queue["place"], queue["waiting"]
     step = Step("Open the queue", build_path("source", queue["id"]))
     condition = partial(Condition, Kind.DEAD_LETTER_QUEUE, step=step, environment_id=queue["environment_id"])
-    doubt = explain_doubt(queue, now)
+    looked_at = queue["looked_at"] and datetime.fromisoformat(queue["looked_at"])
+    doubt = explain_unread_queue(place, queue["trouble"], looked_at, now)
     if waiting or queue["open_since"]:
         letters = format_count(waiting, "dead letter") if waiting else "Dead letters"
         label = format_count(total, "dead letter") if total else letters

@@ -9,8 +9,11 @@ from registry.models import sql
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.owners import OWNERS
-from registry.services.monitoring.promises import live, queues
+from registry.services.monitoring.promises import live
 from registry.services.monitoring.waiting_letters import WAITING
+from registry.services.server_readings import (
+    QUEUE_READING_LASTS,
+)
 from registry.telemetry.current import WINDOW_S
 
 MAX_STORED = 1_000
@@ -61,5 +64,5 @@ def list_suspects(team_slugs: list[str], *, only_own: bool, limit: int) -> list[
         urgent=list(live.URGENT_SEVERITIES),
         heard_since=timezone.now() - REPEATED_WITHIN,
         observed_since=timezone.now() - timedelta(seconds=WINDOW_S),
-        read_since=timezone.now() - queues.MAX_AGE,
+        read_since=timezone.now() - QUEUE_READING_LASTS,
     )
