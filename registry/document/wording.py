@@ -17,7 +17,7 @@ def format_value(node: Node, names: Names) -> str:
     """Return a value as plain text with its unit, or "" if it isn't stated."""
     if node.stored and node.spec.name == "about":
         return node.name_pointer(node.stored)
-    if node.pattern == SAFE_TO_REPEAT and node.stored is False and node.parent and node.parent.stored.reads_graphql:
+    if node.stored is False and node.pattern == SAFE_TO_REPEAT and node.parent and node.parent.stored.reads_graphql:
         return ONLY_QUERIES.capitalize()
     if node.spec.name == "graphql_type":
         return node.stored or ""

@@ -146,8 +146,7 @@ def _request(url: str, form: dict[str, str] | None, headers: dict[str, str], **o
 
 
 def _parse_document(response: outgoing_http.Response) -> Any:
-    is_failure = response.status >= HTTPStatus.INTERNAL_SERVER_ERROR and response.status != HTTPStatus.NOT_IMPLEMENTED
-    if is_failure or response.status == HTTPStatus.TOO_MANY_REQUESTS:
+    if response.status >= HTTPStatus.INTERNAL_SERVER_ERROR or response.status == HTTPStatus.TOO_MANY_REQUESTS:
         raise ServerError(f"The server answers with status {response.status}.")
     try:
         return from_json(response.body) if response.status == HTTPStatus.OK else None

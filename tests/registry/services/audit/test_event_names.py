@@ -22,6 +22,7 @@ WITHOUT_EVENTS = {
     "announcements.py",
     "notices.py",
     "mail_batches.py",
+    "open_requests.py",
     "proposing.py",
     "recipients.py",
 }
