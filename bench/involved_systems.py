@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 from bench import machine, performance
 from bench.deployment import deploy
 from bench.pages.visitors import fill_with_commit, measure_in_turns, start_visitor
+from bench.promises import RELEASE_0_9
 
-RELEASE_0_9 = "b5553128"
 GOAL = 1.1
 TASKS = {
     "the page of a system that runs a saga": "/systems/order-service/",

@@ -13,10 +13,11 @@ from console.current_user import get_user
 from console.integration import subject
 from console.live import settings_table
 from console.live.overrides import build_override_step
+from console.live.release_comparison import apply_override
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery.document import compile_settings, extract_served_part
-from registry.delivery.overrides import apply_patch, narrow_to_environment
+from registry.delivery.overrides import narrow_to_environment
 from registry.delivery.reports import COUNTERS
 from registry.design.record import SECTIONS
 from registry.document.pictures import policy_picture
@@ -121,9 +122,7 @@ def _build_settings_context(release: Release) -> dict[str, Any]:
     body = release.settings
     designed = compile_settings(release.revision.record, release.environment.slug) if release.override else body
     # The served part lacks the definitions, which say what is a stream or a mutation.
-    record, environment = release.revision.record, release.environment.slug
-    record = apply_patch(record, environment, release.patch).record if release.patch else record
-    record = narrow_to_environment(record, environment)
+    record = narrow_to_environment(apply_override(release), release.environment.slug)
     drawn_contracts = shorten(record.contracts, policy_picture.MAX_PICTURES, "pictures of calls")
     pictures = {contract.name: policy_picture.draw(contract) for contract in drawn_contracts}
     return {

@@ -19,13 +19,12 @@ from console.forms.action_forms import FlagField, NoteForm, NumberField, ReasonF
 from console.integration import subject
 from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, PolicyForm
-from console.live.release_comparison import compare_releases
+from console.live.release_comparison import apply_override, compare_releases
 from console.live.releases import explain_missing_instances, warn_without_instances
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery import longer_waits
 from registry.delivery.overrides import apply_patch, merge_patches, narrow_to_environment
-from registry.design.record import DesignRecord
 from registry.design.record.durations import format_ms
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.policy import Policy
@@ -241,7 +240,7 @@ def _handle_emergency(
 ) -> HttpResponse:
     """Override all contracts, or the chosen one, for the default duration."""
     environment = before.environment
-    record = narrow_to_environment(_get_served_record(before), environment.slug)
+    record = narrow_to_environment(apply_override(before), environment.slug)
     policies = {contract.name: contract.policy for contract in record.contracts if contract.name}
 
     def submit(cleaned: form_pages.FormData) -> HttpResponse:
@@ -427,15 +426,8 @@ def _find_release(request: PageRequest, slug: str) -> tuple[Integration, Release
     return integration, before
 
 
-def _get_served_record(before: Release) -> DesignRecord:
-    record = before.revision.record
-    if before.patch:
-        record = apply_patch(record, before.environment.slug, before.patch).record
-    return record
-
-
 def _build_form(request: PageRequest, before: Release) -> PolicyForm:
-    return PolicyForm.build(_get_served_record(before), before.environment, request.GET, request.POST)
+    return PolicyForm.build(apply_override(before), before.environment, request.GET, request.POST)
 
 
 def _draw(before: Release, form: PolicyForm) -> policy_picture.Picture | None:

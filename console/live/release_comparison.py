@@ -74,6 +74,13 @@ def build_sides(
     return before, after, tuple(breaker for breaker in forced if breaker.before != breaker.after)
 
 
+def apply_override(release: Release) -> DesignRecord:
+    """Return the release's whole record, with the values of its override."""
+    if release.patch:
+        return apply_patch(release.revision.record, release.environment.slug, release.patch).record
+    return release.revision.record
+
+
 def build_served_record(release: Release) -> tuple[DesignRecord, dict[str, str]]:
     """Return the part of the record that a release serves, including its override, and the forced state of circuit
     breakers.

@@ -22,10 +22,7 @@ from registry.services.accounts import tokens
 from registry.services.monitoring.alerting import connections, set_up
 from registry.services.monitoring.observations import servers as telemetry
 from registry.services.monitoring.server_access import Access
-from registry.services.server_readings import (
-    Servers,
-    load_servers,
-)
+from registry.services.server_readings import Servers, load_servers
 from registry.support import sdk_packages
 from registry.support.errors import Conflict, Invalid
 

@@ -9,9 +9,7 @@ from registry.formats.monitoring.variants import list_variants
 from registry.models import Alertmanager, RuleReading
 from registry.services.monitoring.alerting.evidence import AlertEvidence, RuleSet
 from registry.services.monitoring.alerting.states import State, check_alerts, check_routing
-from registry.services.server_readings import (
-    Servers,
-)
+from registry.services.server_readings import Servers
 
 
 @pytest.mark.parametrize(

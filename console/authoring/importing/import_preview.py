@@ -171,10 +171,10 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         )
     if ticked and not (before and before.overview.type):
         document = _add_implied_type(document)
-    kept = before
+    ticked_record = before
     if before and (unticked := graphql_ticks.list_unticked(before, parsed, effective.contract, effective.only)):
-        kept = dropped_items.remove_items(before, unticked)
-    merged = importers.merge(documents.dump(kept) if kept else {}, document, take=effective.take)
+        ticked_record = dropped_items.remove_items(before, unticked)
+    merged = importers.merge(documents.dump(ticked_record) if ticked_record else {}, document, take=effective.take)
     if before and parsed.descriptions:
         merged = replace(merged, document=protect_merged(merged.document, document))
     record = documents.parse(merged.document)

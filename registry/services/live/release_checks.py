@@ -36,11 +36,7 @@ from registry.services.live.plans.plan import Plan, build_overlay
 from registry.services.live.plans.planning import plan_retirement
 from registry.services.live.plans.risks import list_missing_urls
 from registry.services.live.plans.state import Action, Step
-from registry.services.server_readings import (
-    explain_unread,
-    explain_unread_queue,
-    load_servers,
-)
+from registry.services.server_readings import explain_unread, explain_unread_queue, load_servers
 from registry.support.errors import Conflict
 from registry.telemetry.current import SDK, Reading
 

@@ -32,14 +32,14 @@ def write_used_part(document: DocumentNode, selected: Collection[tuple[str, str]
         root = ast.ObjectTypeDefinitionNode(name=ast.NameNode(value=name), fields=tuple(fields_by_kind[kind]))
         declarations[name] = [root]
     is_short = document.loc is not None and document.loc.end <= MAX_TYPES_LENGTH
-    kept, stubs = _collect_types(declarations, list(roots.values()), keeps_descriptions=is_short)
+    kept_types, stubs = _collect_types(declarations, list(roots.values()), keeps_descriptions=is_short)
     texts = [COMMENT]
-    implied_roots = {kind: name for kind, name in graphql.ROOTS.items() if name in kept or name in stubs}
+    implied_roots = {kind: name for kind, name in graphql.ROOTS.items() if name in kept_types or name in stubs}
     if roots != implied_roots:
         texts.append("schema {\n" + "".join(f"  {kind}: {name}\n" for kind, name in roots.items()) + "}")
-    for nodes in kept.values():
+    for nodes in kept_types.values():
         # A stub can't stand in for the type of a field that an interface demands.
-        texts += [print_ast(_keep_interfaces(node, () if stubs else kept)) for node in nodes]
+        texts += [print_ast(_keep_interfaces(node, () if stubs else kept_types)) for node in nodes]
     if stubs:
         scalars = [f"scalar {name}" for name in sorted(stubs)]
         lines = ["  ".join(scalars[start : start + STUBS_PER_LINE]) for start in range(0, len(scalars), STUBS_PER_LINE)]
@@ -63,20 +63,22 @@ def _collect_types(
     for name, nodes in declarations.items():
         for interface in _iter_names(nodes, "interfaces"):
             implementers[interface].append(name)
-    kept: dict[str, list[Any]] = {}
+    kept_types: dict[str, list[Any]] = {}
     queue, room = list(roots), MAX_TYPES_LENGTH
     for name in queue:
-        if name in kept or name not in declarations or room <= 0:
+        if name in kept_types or name not in declarations or room <= 0:
             continue
         nodes = declarations[name]
-        kept[name] = nodes if keeps_descriptions else [_drop_descriptions(node) for node in nodes]
+        kept_types[name] = nodes if keeps_descriptions else [_drop_descriptions(node) for node in nodes]
         if name not in roots:
-            room -= sum(len(print_ast(node)) for node in kept[name])
+            room -= sum(len(print_ast(node)) for node in kept_types[name])
         queue += [*_iter_field_types(nodes), *_iter_names(nodes, "types"), *implementers[name]]
     # A union can't have a stub as a member.
-    kept = {name: nodes for name, nodes in kept.items() if set(_iter_names(nodes, "types")) <= kept.keys()}
-    referred: set[str] = set().union(*map(_iter_field_types, kept.values()))
-    return kept, referred - kept.keys() - graphql.BUILT_IN
+    kept_types = {
+        name: nodes for name, nodes in kept_types.items() if set(_iter_names(nodes, "types")) <= kept_types.keys()
+    }
+    referred: set[str] = set().union(*map(_iter_field_types, kept_types.values()))
+    return kept_types, referred - kept_types.keys() - graphql.BUILT_IN
 
 
 def _iter_names(nodes: list[Any], attribute: str) -> Iterator[str]:

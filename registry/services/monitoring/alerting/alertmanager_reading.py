@@ -18,9 +18,7 @@ from registry.services import promql
 from registry.services.monitoring import alerts
 from registry.services.monitoring.alerting.evidence import replace_contents
 from registry.services.monitoring.alerts import AlertReport
-from registry.services.server_readings import (
-    list_answering,
-)
+from registry.services.server_readings import list_answering
 
 RESENT_WITHIN = timedelta(minutes=3)
 """Alertmanager forgets its alerts at a restart, until Prometheus sends them again."""

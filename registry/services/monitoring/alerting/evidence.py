@@ -6,10 +6,7 @@ from typing import Any, NamedTuple
 
 from registry.formats.monitoring.routing_tree import LoadedRoute
 from registry.models import Environment, Integration, LoadedRoutes, LoadedRules
-from registry.services.server_readings import (
-    Servers,
-    load_servers,
-)
+from registry.services.server_readings import Servers, load_servers
 
 
 class RuleSet(NamedTuple):

@@ -6,10 +6,7 @@ from django.utils import timezone
 
 from registry.models import AlertingToken, AlertTest, Environment, LoadedRoutes
 from registry.services import alerting_tokens
-from registry.services.server_readings import (
-    Servers,
-    explain_unread,
-)
+from registry.services.server_readings import Servers, explain_unread
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,9 +15,7 @@ from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.variants import Variant, list_variants, select_variants
 from registry.models import Environment
 from registry.services.monitoring.alerting.evidence import AlertEvidence, RuleSet
-from registry.services.server_readings import (
-    explain_unread,
-)
+from registry.services.server_readings import explain_unread
 
 
 class State(StrEnum):

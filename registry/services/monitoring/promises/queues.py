@@ -13,9 +13,7 @@ from registry.models.sql import Sql
 from registry.services.monitoring.promises.condition import NOT_KNOWN, Condition
 from registry.services.monitoring.promises.promise import Kind, Step
 from registry.services.monitoring.waiting_letters import WAITING
-from registry.services.server_readings import (
-    explain_unread_queue,
-)
+from registry.services.server_readings import explain_unread_queue
 from registry.support.page_paths import build_path
 
 QUEUES = f"""

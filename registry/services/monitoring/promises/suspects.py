@@ -11,9 +11,7 @@ from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.owners import OWNERS
 from registry.services.monitoring.promises import live
 from registry.services.monitoring.waiting_letters import WAITING
-from registry.services.server_readings import (
-    QUEUE_READING_LASTS,
-)
+from registry.services.server_readings import QUEUE_READING_LASTS
 from registry.telemetry.current import WINDOW_S
 
 MAX_STORED = 1_000
