@@ -154,13 +154,17 @@ class ExtendOverride(Endpoint):
 class EndOverride(Endpoint):
     @describe(shapes.Override, *PROBLEMS, request=shapes.EndOfOverride, operation_id="end_override")
     def post(self, request: Request, slug: str, key: int) -> shapes.Override:
-        """End an override early. On-call engineers and approvers only."""
+        """End an override early. On-call engineers and approvers only.
+
+        After an extension, its present owner may use any of its IDs. The response has the newest.
+        """
         by = get_person(request)
         override = get_object_or_404(Override, integration__slug=slug, pk=key)
         permissions.require_override_ender(by)
         body = bodies.parse_body(request, shapes.EndOfOverride)
         overrides.end(override, by=by, note=body.note, seen_plan=to_confirmed(body.plan))
-        return serialize_override(Override.objects.select_related(*OVERRIDE_RELATIONS).get(pk=key))
+        chain = Override.objects.in_chain_of(override).select_related(*OVERRIDE_RELATIONS)
+        return serialize_override(chain.latest("pk"))
 
 
 class Board(Endpoint):

@@ -126,3 +126,13 @@ def test_a_chain_has_one_review_by_someone_outside_it(judge, installation):
     installation.open("abe", f"live/overrides/{first.pk}")(act="review")
     assert "Olga Test" in installation.page
     assert [period.reviewed_by for period in Override.objects.all()] == [people["abe"]] * 3
+
+
+def test_an_earlier_id_ends_an_override_for_its_present_owner(judge, installation):
+    first = begin(judge)
+    second = installation.post("olga", f"overrides/{first.pk}/extend", minutes=120).json()
+    assert installation.post("otto", f"overrides/{first.pk}/end").status_code == 409
+    assert installation.post("olga", f"overrides/{first.pk}/end").json()["id"] == second["id"]
+    assert "override" not in installation.fetch("local")
+    overrides.begin(first.integration, first.environment, patch=first.patch, by=installation.people["olga"], **REASON)
+    assert installation.post("olga", f"overrides/{first.pk}/end").status_code == 409

@@ -102,11 +102,14 @@ def _require_running(override: Override, running: Override | None) -> None:
 
 @transaction.atomic
 def end(override: Override, *, by: Person, note: str = "", seen_plan: str | None = None) -> Release:
-    """End an override early, and serve the values of the design again."""
+    """End an override early, and serve the values of the design again. Its present owner may use an earlier ID."""
     permissions.require_override_ender(by)
     step = Step(action=Action.END_OVERRIDE, environment=override.environment, reason=clean_remark("note", note))
     plan = load_plan(locks.lock_integration(override.integration_id), step)
-    _require_running(override, plan.before.override)
+    running = plan.before.override
+    if running and running.chain_key == override.chain_key and running.begun_by_id == by.pk:
+        override = running
+    _require_running(override, running)
     require_applicable(plan, seen_plan=seen_plan)
     return apply_plans([plan], by=by)[0]
 
