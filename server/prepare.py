@@ -27,10 +27,7 @@ def main() -> int:
     try:
         if sys.argv[1:] == ["--history"]:
             return load_demo_history()
-        with step("Bringing the tables up to date", out=sys.stderr):
-            call_quietly("migrate", interactive=False)
-        if settings.APP_DATABASE_URL:
-            call_quietly("grant_app_role")
+        upgrade_tables()
         if wants_demo():
             prepare_demo()
         else:
@@ -44,6 +41,13 @@ def main() -> int:
     except KeyboardInterrupt:
         return 130
     return 0
+
+
+def upgrade_tables() -> None:
+    notes = io.StringIO()
+    with step("Bringing the tables up to date", out=sys.stderr):
+        call_command("upgrade_database", stdout=notes, verbosity=0)
+    print(notes.getvalue(), end="", file=sys.stderr)
 
 
 def prepare_for_serving() -> int:
@@ -122,7 +126,7 @@ def prepare_static_files(*, clear: bool = True) -> None:
     if collected.exists() and collected.read_text(encoding="ascii") == fingerprint and manifest.exists():
         return
     with step("Collecting static files", out=sys.stderr):
-        call_quietly("collectstatic", interactive=False, clear=clear)
+        call_command("collectstatic", stdout=io.StringIO(), interactive=False, clear=clear)
     collected.write_text(fingerprint, encoding="ascii")
 
 
@@ -133,10 +137,6 @@ def hash_static_files() -> str:
             state = os.stat(storage.path(name))
             digest.update(f"{name} {state.st_size} {state.st_mtime_ns}\n".encode())
     return digest.hexdigest()
-
-
-def call_quietly(command: str, **options: bool) -> None:
-    call_command(command, stdout=io.StringIO(), verbosity=1, **options)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
+from django.db import connection
 from django.utils import timezone
 
 from registry.formats.monitoring.proof_rules import TEST_LABEL
@@ -15,6 +16,7 @@ from registry.services.monitoring.alerting import alert_tests, alertmanager_read
 from registry.services.monitoring.server_access import Access
 from registry.services.reorganising import kinds, previews, requests
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from server import prepare
 from server.launching.ports import find_free_port
 from tests.alerting import versions
 from tests.alerting.versions import BREAKER, SLUG, Design, name_receiver
@@ -146,7 +148,7 @@ def test_one_form_connects_both_servers_or_neither(approved, ada):
 
 
 @pytest.mark.slow
-def test_the_upgrade_names_the_records_whose_alerts_change(approved, ann, sign):
+def test_the_upgrade_names_the_records_whose_alerts_change(approved, ann, sign, monkeypatch, capsys):
     versions.require_promotion()
     versions.approve(Design(contract="renamed").build_document(), ann, sign)
     assert not list(upgrade.describe_changed_alerts())
@@ -155,6 +157,10 @@ def test_the_upgrade_names_the_records_whose_alerts_change(approved, ann, sign):
     assert line.startswith(
         f"{SLUG}: production gets the alerts of 1.0, which it serves, instead of those of {version}."
     )
+    older_tables = [name for name in connection.introspection.table_names() if name != "registry_rulereading"]
+    monkeypatch.setattr(connection.introspection, "table_names", lambda *_: older_tables)
+    prepare.upgrade_tables()
+    assert line in capsys.readouterr().err
 
 
 def test_a_merger_keeps_the_firing_alert_and_asks_to_check_the_routes(approved, ada, oncall):
