@@ -23,7 +23,7 @@ from registry.models import ChangeSet, ChangeSetEntry, Environment, Person, Revi
 from registry.services.change_sets import finishing, moving, reading, remnants, signing
 from registry.support.errors import DomainError
 
-_CHOICE = re.compile(rf"\b([0-9]{{1,18}}):({'|'.join(Role.values)}):([0-9a-f]{{64}}):([0-9a-f]*)")
+_CHOICE = re.compile(rf"\b([0-9]{{1,18}}):({'|'.join(Role.values)}):([0-9a-f]{{64}}):([0-9a-f]*):?([0-9a-f]*)")
 
 
 class SignaturesForm(ActionForm):

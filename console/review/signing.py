@@ -38,6 +38,7 @@ class SignatureForm(ActionForm):
     review = TextField()
     seen = TextField()
     forecast = TextField()
+    meaning = TextField()
     resolve_own = TextField()
 
 
@@ -139,6 +140,7 @@ def _sign(
             identity=identity,
             seen_hash=seen,
             seen_forecast=form.get("forecast", ""),
+            seen_statement=reviews.hash_statement(form.get("meaning", "")),
             resolve_own=resolve_own,
             carry_over=carried,
         )

@@ -130,6 +130,7 @@ def test_an_external_lead_gives_the_last_signature(review, sign, cora, client):
     client.force_login(cora)
     assert client.get("/integrations/orders-to-payments/review/").status_code == 200
     form = {"password": "cora", "review": review.pk, "seen": review.content_hash}
+    form["meaning"] = review.get_meaning("consumer_lead")
     assert client.post("/integrations/orders-to-payments/review/sign/consumer_lead/", form).status_code == 302
     assert Integration.objects.get().releases.count() == 3
 

@@ -376,6 +376,7 @@ def make_save(draft: Revision, base: saving.Base, name: str, text: str, by: Pers
 def make_page_signing(client: Client, review: Review, role: str, by: Person) -> Action:
     """Return an action that signs on the page of this review round."""
     typed = {"review": review.pk, "seen": review.content_hash, "password": by.username}
+    typed["meaning"] = review.get_meaning(role)
     return lambda: client.post(f"/integrations/{review.integration.slug}/review/sign/{role}/", typed)
 
 

@@ -293,6 +293,7 @@ def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, si
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
     form = {"review": review.pk, "seen": review.content_hash, "password": zoe.username}
+    form["meaning"] = review.get_meaning("approver")
     page = sign_in(zoe).post(f"/integrations/{review.integration.slug}/review/sign/approver/", form, follow=True)
     assert "It is not yet served in Production." in text(page)
 

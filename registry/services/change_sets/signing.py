@@ -28,9 +28,10 @@ class Choice:
     role: Role
     content_hash: str
     forecast: str
+    statement: str
 
     def __str__(self) -> str:
-        return f"{self.entry_id}:{self.role}:{self.content_hash}:{self.forecast}"
+        return f"{self.entry_id}:{self.role}:{self.content_hash}:{self.forecast}:{self.statement}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -75,12 +76,15 @@ def list_waiting(change_set: ChangeSet, entries: Sequence[ChangeSetEntry], by: P
             effects.append(f"Its review has {format_count(count, 'unresolved comment')}.")
         old_messages = {finding["message"] for finding in old_findings.get(entry.integration_id, ())}
         warnings = _list_warnings(review)
+        meanings = [review.get_meaning(part.role) for part in offer.parts]
         record = WaitingRecord(
             entry=entry,
             summary=Summary.from_json(entry.short_summary),
-            choice=Choice(entry.pk, offer.role, review.content_hash, forecast.digest),
+            choice=Choice(
+                entry.pk, offer.role, review.content_hash, forecast.digest, reviews.hash_statement(*meanings)
+            ),
             capacity=capacity,
-            meanings=[review.get_meaning(part.role) for part in offer.parts],
+            meanings=meanings,
             effects=tuple(effects),
             new_warnings=[warning for warning in warnings if warning[0] not in old_messages],
             old_warnings=[warning for warning in warnings if warning[0] in old_messages],
@@ -117,5 +121,5 @@ def sign(
     arguments = {}
     for choice in choices:
         seen = {"role": choice.role, "content_hash": choice.content_hash, "forecast": choice.forecast}
-        arguments[choice.entry_id] = {**seen, "proof": proof}
+        arguments[choice.entry_id] = {**seen, "statement": choice.statement, "proof": proof}
     return runs.begin(runs.queue(change_set, runs.Action.SIGN, arguments, by=by))

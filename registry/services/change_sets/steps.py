@@ -195,7 +195,14 @@ def submit(
 
 
 def sign(
-    entry: ChangeSetEntry, *, by: Person, role: str, content_hash: str, forecast: str, proof: dict[str, Any]
+    entry: ChangeSetEntry,
+    *,
+    by: Person,
+    role: str,
+    content_hash: str,
+    forecast: str,
+    proof: dict[str, Any],
+    statement: str | None = None,
 ) -> None:
     assert entry.review_id is not None
     if entry.summary["has_files"]:
@@ -207,6 +214,7 @@ def sign(
         proof=proof,
         seen_hash=content_hash,
         seen_forecast=forecast,
+        seen_statement=statement,
         change_set_id=entry.change_set_id,
     )
 

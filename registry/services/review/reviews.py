@@ -10,7 +10,7 @@ from registry.access import permissions
 from registry.access.permissions import RoleOffer
 from registry.design.diff import compare
 from registry.design.quantities.plurals import format_count
-from registry.design.record import SECTIONS, DesignRecord
+from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Problem, Severity
 from registry.models import (
     Delegation,
@@ -33,6 +33,7 @@ from registry.services.authoring import descriptions, review_dates, revisions, v
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import checked_versions, promotions, standing_results
 from registry.services.live.forecasts import Forecast, forecast_approval
+from registry.services.live.plans.plan import StalePlan
 from registry.services.notifications import draft_notices, lead_notices, review_notices
 from registry.services.requirements import Submission
 from registry.services.review import deprecations, grouping, pending, submitting, threads
@@ -56,6 +57,11 @@ class UnresolvedThreads(Conflict):
     """The last signature has to wait for open threads."""
 
 
+def hash_statement(*meanings: str) -> str:
+    """Identify the words that a signature confirms. An upgrade or a second role can change them."""
+    return documents.hash_plain(" ".join(meanings))[:16]
+
+
 def sign(
     review: Review,
     *,
@@ -65,6 +71,7 @@ def sign(
     password: str = "",
     identity: Identity | None = None,
     seen_forecast: str | None = None,
+    seen_statement: str | None = None,
     carry_over: bool = False,
     resolve_own: bool = False,
 ) -> SignOff:
@@ -72,6 +79,7 @@ def sign(
 
     The user proves who they are with their `password`, or with the `identity` from a new single sign-on.
     `seen_forecast` is the digest of the forecast that a page showed. If it is outdated, the call fails.
+    The same holds for `seen_statement`, which comes from `hash_statement`.
     `carry_over` applies their signature of an earlier round. All sections of the role must be unchanged.
     `resolve_own` resolves the threads that they opened, except those whose comments are only sent now.
     """
@@ -87,6 +95,7 @@ def sign(
             proof=proof,
             seen_hash=seen_hash,
             seen_forecast=seen_forecast,
+            seen_statement=seen_statement,
             carry_over=carry_over,
             resolve_own=resolve_own,
         )
@@ -253,6 +262,7 @@ def sign_confirmed(
     proof: dict[str, Any],
     seen_hash: str,
     seen_forecast: str | None,
+    seen_statement: str | None = None,
     carry_over: bool = False,
     resolve_own: bool = False,
     change_set_id: int | None = None,
@@ -272,6 +282,9 @@ def sign_confirmed(
     forecast = forecast_approval(integration, review.record)
     missing = sum(review.count_missing_signatures().values()) - len(offer.parts)
     forecast.require_as_seen(seen_forecast, is_last=not missing)
+    meanings = [review.get_meaning(part.role) for part in offer.parts]
+    if seen_statement is not None and seen_statement != hash_statement(*meanings):
+        raise StalePlan("The statement that you would sign has changed.", "Read it, and sign again.")
     if resolve_own:
         for thread in threads.select_own_open(revision.pk, by):
             threads.resolve(thread, by=by)

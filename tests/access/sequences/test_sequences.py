@@ -101,7 +101,10 @@ def can_sign(account, review):
         person.set_password("known")
         person.save()
         client, fields = sign_in(person), {"password": "known", "seen": review.content_hash, "review": review.pk}
-        return any(has_effect(client, f"{PAGE}/review/sign/{role}/", fields) for role in review.minimums)
+        return any(
+            has_effect(client, f"{PAGE}/review/sign/{role}/", fields | {"meaning": review.get_meaning(role)})
+            for role in review.minimums
+        )
 
 
 def try_session(account, service_token, review):

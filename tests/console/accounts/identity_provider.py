@@ -44,4 +44,5 @@ def sign_in_with_sso(subject: str = "s-1", cookies: httpx.Cookies | None = None)
 
 
 def start_signing(client: Client, review) -> httpx.URL:
-    return get_redirect_url(client.post(SIGN, {"review": review.pk, "seen": review.content_hash}))
+    form = {"review": review.pk, "seen": review.content_hash, "meaning": review.get_meaning("approver")}
+    return get_redirect_url(client.post(SIGN, form))

@@ -442,3 +442,17 @@ def test_sign_action_comes_first_in_the_sidebar(review: Review, cora: Person, ma
     side = sign_in(cora).get(REVIEW).content.decode().split('<aside class="side">')[1]
     assert side.index("/review/sign/consumer_lead/") < side.index('id="signatures"')
     assert f"{REVIEW}sign/" not in sign_in(mallory).get(REVIEW).content.decode()
+
+
+@pytest.mark.parametrize("is_from_earlier_release", [False, True])
+def test_a_statement_that_changed_since_the_page_is_not_signed(review, cora, monkeypatch, is_from_earlier_release):
+    browser, url = sign_in(cora), build_sign_url("consumer_lead")
+    typed = form(browser.get(url)) | {"password": "cora"}
+    if is_from_earlier_release:
+        del typed["meaning"]
+    monkeypatch.setattr(Review, "get_meaning", lambda *_: "I accept other words.")
+    page = browser.post(url, typed)
+    assert (page.status_code, SignOff.objects.count()) == (409, 0)
+    assert "The statement that you would sign has changed" in text(page)
+    browser.post(url, form(page) | {"password": "cora"})
+    assert SignOff.objects.get().meaning == "I accept other words."

@@ -34,6 +34,15 @@ def test_a_record_with_new_files_is_not_signed_in_a_set(draft, ann, zoe):
     assert not SignOff.objects.exists()
 
 
+def test_a_statement_that_changed_since_the_page_is_not_signed(draft, ann, zoe, monkeypatch):
+    change_set = submit_as_set(draft, ann)
+    [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), zoe)
+    monkeypatch.setattr(Review, "get_meaning", lambda *_: "I accept other words.")
+    run = signing.sign(change_set, [waiting.choice], by=zoe, password="zoe")
+    assert "The statement that you would sign has changed" in run.steps.get().refusal
+    assert not SignOff.objects.exists()
+
+
 def test_whoever_proposed_a_set_cannot_approve_it(approved, catalog, ann, zoe, sign):
     Membership.objects.create(team=catalog.teams["payments"], person=zoe)
     change_set = proposing.change_fact("payment-service", **FACT, by=zoe)

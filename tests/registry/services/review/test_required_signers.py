@@ -133,6 +133,7 @@ def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, si
     client.force_login(signer)
     assert client.get(REVIEW_PAGE).status_code == 200
     form = {"review": review.pk, "seen": review.content_hash, "password": signer.username}
+    form["meaning"] = review.get_meaning("provider_lead")
     page = client.post(f"{REVIEW_PAGE}sign/provider_lead/", form, follow=True)
     assert "is approved and served from now on" in page.text
     assert Integration.objects.get().in_force == review.revision
