@@ -1,0 +1,5 @@
+<testsuites name="pytest tests">
+  <testsuite name="pytest" errors="0" failures="0" skipped="0" tests="1">
+    <testcase classname="test_card" name="test_an_order_is_paid_by_card" />
+  </testsuite>
+</testsuites>
