@@ -86,7 +86,7 @@ from console.integration import overview
 from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
-from console.monitoring import alertmanager, alerts, report_results, synthetic_checks
+from console.monitoring import alertmanager, alerts, dismissed_tests, report_results, synthetic_checks
 from console.monitoring.observations import actions as observation_actions
 from console.monitoring.observations import calls as observed_calls
 from console.monitoring.observations import telemetry
@@ -338,6 +338,7 @@ urlpatterns = [
         "synthetic-check-stop",
     ),
     protected_path("integrations/<plain:slug>/test-results/", report_results.show_results, "report-results"),
+    protected_path("integrations/<plain:slug>/test-results/dismiss/", dismissed_tests.dismiss, "dismiss-failed-tests"),
     protected_path("integrations/<plain:slug>/alerts/", alerts.show_alerts, "integration-alerts"),
     protected_path("integrations/<plain:slug>/alerts/test/", alerts.send_test, "alert-test"),
     protected_path("integrations/<plain:slug>/alerts/<int:key>/close/", alerts.close, "alert-close"),

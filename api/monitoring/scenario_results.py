@@ -45,7 +45,7 @@ class ScenarioReport(Shape):
     version: Text = Field(default="", examples=["1.2"])
     """A version such as 1.2, or draft or in-force. Default: the version in force."""
     results: Annotated[list[NewScenarioResult], Field(min_length=1, max_length=MAX_RESULTS)]
-    """The results. They replace earlier ones of the same scenarios."""
+    """The results. They replace earlier ones of the same scenarios, except failed tests from JUnit files."""
 
 
 class ScenarioResult(Shape):
@@ -96,6 +96,8 @@ class JunitReceipt(ScenarioResults):
     """The results of this run, by the title of the scenario."""
     unmatched_tests: list[str]
     """The tests whose names state no scenario."""
+    unmatched_failures: list[str]
+    """Those of them that failed, and suites that crashed. `require_results` refuses until they have run well."""
     skipped_tests: list[str]
     """The tests of a scenario that did not run. They count for nothing."""
 

@@ -11,8 +11,10 @@ from console.charts.history_charts import choose_environment
 from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
+from registry.access import permissions
 from registry.models import Environment, to_version
 from registry.services.live import pact_status, releases, standing_results
+from registry.services.monitoring import failed_tests
 
 
 @require_safe
@@ -29,10 +31,14 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
     command = ["python", "-m", "integration_registry", "report", slug, "--url", settings.PUBLIC_URL]
     if revision.pk != integration.in_force_id:
         command += ["--version", revision.version]
+    open_tests = failed_tests.list_open(integration)
     context = subject.build_head_context(integration, by=get_user(request), tab="monitoring") | {
         "tested_version": revision.version,
         "served_in": environment if release else None,
         "rows": [(title, standing.get(title)) for title in titles],
+        "failed_tests": open_tests[: failed_tests.MAX_LISTED],
+        "unlisted_count": max(len(open_tests) - failed_tests.MAX_LISTED, 0),
+        "may_dismiss": bool(open_tests) and permissions.is_owner(get_user(request), integration),
         "pact_problem": pact_status.find_problem(integration),
         "junit_command": f"{shlex.join(command)} \\\n  --junit report.xml",
         "single_command": f"{shlex.join(command)} \\\n  --scenario {example_title} --passed",

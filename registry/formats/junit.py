@@ -3,7 +3,7 @@
 import re
 import unicodedata
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import accumulate
 from typing import Literal
 from xml.etree.ElementTree import Element, ParseError
@@ -14,6 +14,11 @@ MAX_NAME_LENGTH = 1_000
 MAX_TAGS = 200_000
 _WORD_START = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
 _WORD = re.compile(r"\d+|[^\W\d_]+")
+_SET_UP_NAMES = ("", "initializationError", "executionError", "classMethod")
+"""How Surefire and Gradle name the failure of a whole class."""
+_SUITE_FAILURE = re.compile(r'TestMain$|.*"(before|after) (all|each)" hook')
+"""How gotestsum and Mocha name that of a suite."""
+ANY_PLACE = ""
 Outcome = Literal["passed", "failed", "skipped"]
 
 
@@ -26,6 +31,26 @@ class Case:
     name: str
     class_name: str
     outcome: Outcome
+    suite: str = ""
+    file: str = ""
+    crashed_place: str | None = None
+    """The class, module, package or file that failed as a whole. Such an entry is no test, and never passes."""
+
+    @property
+    def place(self) -> str:
+        if self.crashed_place is not None:
+            return self.crashed_place
+        # jest and Mocha repeat the test's title as its class.
+        has_class = self.class_name and not f" {self.name}".endswith(f" {self.class_name}")
+        return self.file or (self.class_name if has_class else self.suite)
+
+    @property
+    def failure_label(self) -> str:
+        return f"{self.crashed_place} failed as a whole" if self.crashed_place else self.label
+
+    def list_enclosing_places(self) -> list[str]:
+        packages = [self.class_name[: separator.start()] for separator in re.finditer(r"[.$]", self.class_name)]
+        return [ANY_PLACE, self.suite, self.file, self.class_name, *packages]
 
     @property
     def label(self) -> str:
@@ -45,10 +70,47 @@ def parse(text: str) -> list[Case]:
     if _get_tag(root) not in ("testsuites", "testsuite"):
         raise UnreadableReport("is not JUnit XML, which begins with <testsuites> or <testsuite>")
     cases = []
-    for element in root.iterfind(".//{*}testcase"):
-        name = element.get("name", "")[:MAX_NAME_LENGTH]
-        cases.append(Case(name, element.get("classname", "")[:MAX_NAME_LENGTH], _get_outcome(element)))
+    for suite in root.iter():
+        own_cases = [_read_case(element, suite) for element in suite.iterfind("{*}testcase")]
+        if own_cases and suite.find("{*}properties/{*}property[@name='go.version']") is not None:
+            own_cases = _merge_reruns(own_cases)
+        cases += own_cases
     return cases
+
+
+def _read_case(element: Element, suite: Element) -> Case:
+    case = Case(
+        name=element.get("name", "")[:MAX_NAME_LENGTH],
+        class_name=element.get("classname", "")[:MAX_NAME_LENGTH],
+        outcome=_get_outcome(element),
+        suite=suite.get("name", "")[:MAX_NAME_LENGTH],
+        file=element.get("file", "")[:MAX_NAME_LENGTH],
+    )
+    if case.outcome == "failed":
+        return replace(case, crashed_place=_find_crashed_place(case, element))
+    return case
+
+
+def _find_crashed_place(case: Case, element: Element) -> str | None:
+    if element.find("{*}error[@message='collection failure']") is not None:
+        return f"{case.class_name}.{case.name}".lstrip(".")
+    if case.class_name == "Test suite failed to run":
+        # Unless jest names the file of each test, no later report shows that this one has run.
+        return case.file or ANY_PLACE
+    if case.name in _SET_UP_NAMES or case.name == case.class_name == case.suite:
+        return case.class_name
+    if _SUITE_FAILURE.match(case.name):
+        return case.suite
+    return None
+
+
+def _merge_reruns(cases: list[Case]) -> list[Case]:
+    """Keep one entry for each test. gotestsum lists every try, and stops at the first pass."""
+    cases_by_name: dict[str, Case] = {}
+    for case in cases:
+        if case.name not in cases_by_name or case.outcome == "passed":
+            cases_by_name[case.name] = case
+    return list(cases_by_name.values())
 
 
 def _get_tag(element: Element) -> str:

@@ -55,7 +55,7 @@ from .monitoring.health_points import HealthPoint
 from .monitoring.messages import MessageHour
 from .monitoring.observations import Measurement, Observation
 from .monitoring.promises import PromiseSummary
-from .monitoring.scenarios import ScenarioResult
+from .monitoring.scenarios import FailedTest, ScenarioResult
 from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from .monitoring.telemetry import LeftOutCalls, NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
 from .monitoring.traffic import (

@@ -31,6 +31,7 @@ _OF_TEAM = (
 _OF_SYSTEM = (
     Dependent(models.Instance, "system", "instances in", OF_ENVIRONMENT, KEEP),
     Dependent(models.ScenarioResult, "system", "test results of", "revision__integration__slug", KEEP),
+    Dependent(models.FailedTest, "system", "failed tests of", "revision__integration__slug", KEEP),
     Dependent(models.Token, "system", "service tokens", "name"),
     Dependent(models.NameRule, "system", "rules for names in telemetry", "name"),
     Dependent(models.UnservedDay, "system", "calls without settings in", OF_ENVIRONMENT),
@@ -88,6 +89,7 @@ _OF_PROPOSAL = (
     Dependent(models.FollowedSource, "integration", "followed URLs of", "contract"),
     Dependent(models.Tagging, "integration", "its use of the tags", "tag__slug"),
     Dependent(models.ScenarioResult, "revision__integration", "test results", "scenario"),
+    Dependent(models.FailedTest, "revision__integration", "failed tests", "detail"),
     Dependent(models.SyntheticCheck, "integration", "synthetic checks in", OF_ENVIRONMENT),
     Dependent(models.InstanceReport, "integration", "reports of instances in", OF_ENVIRONMENT),
     Dependent(models.SharedLimit, "integration", "shared limits in", OF_ENVIRONMENT),

@@ -24,6 +24,7 @@ from registry.models import (
     Thread,
     Token,
 )
+from registry.models.monitoring.owners import load_owners
 
 
 def has_permission(person: Person, codename: str) -> bool:
@@ -339,6 +340,16 @@ def may_report_results(by: Person | System, integration: Integration) -> bool:
         return may_comment(by)
     versions = (integration.in_force_id, integration.current_id)
     return IndexedParty.objects.filter(revision__in=versions, system_slug=by.slug).exists()
+
+
+def is_owner(person: Person, integration: Integration) -> bool:
+    """Whether the user answers for how it runs: its owner, a member of an owning team, or an administrator."""
+    team_slugs = set()
+    for parties in load_owners([integration.pk]).values():
+        team_slugs.update(party.team_slug for party in parties)
+    is_member = _select_memberships(person).filter(team__slug__in=team_slugs).exists()
+    is_responsible = is_member or integration.owner_id == person.pk or may_manage_catalog(person)
+    return is_responsible and may_act_on(person, integration)
 
 
 def may_report_alerts(person: Person) -> bool:

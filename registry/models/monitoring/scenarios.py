@@ -50,7 +50,7 @@ class ScenarioResult(models.Model):
     removed_in = models.PositiveIntegerField(null=True)
     """The `number` of the first approved version that lacks the scenario."""
     is_withdrawn = models.BooleanField(default=False, db_default=False)
-    """Whether an unverified pact has replaced the one that passed. The row stays, so that no older result returns."""
+    """Whether it was dismissed, or an unverified pact replaced it. The row stays, so that no older result returns."""
 
     objects = ScenarioResultQuerySet.as_manager()
 
@@ -70,8 +70,53 @@ class ScenarioResult(models.Model):
 
     @property
     def has_failed(self) -> bool:
-        return self.outcome == self.Outcome.FAILED
+        return self.outcome == self.Outcome.FAILED and not self.is_withdrawn
 
     def is_of(self, version: Version) -> bool:
         """Whether it was reported for exactly this text."""
         return (self.revision_id, self.content_hash) == (version.revision.pk, version.content_hash)
+
+
+class FailedTest(models.Model):
+    """A test that failed for a version, and that its reporter hasn't seen pass for that version since."""
+
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
+    scenario = models.CharField(max_length=300, blank=True)
+    """The title. Without one, the row stands for the unmatched failures of a class, module, package or file."""
+    key = models.CharField(max_length=64)
+    """The hash of the test's whole name, or of that place."""
+    detail = models.CharField(max_length=300)
+    url = models.CharField(max_length=2_000, blank=True)
+    system = models.ForeignKey(System, on_delete=models.PROTECT, null=True, related_name="+")
+    person = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+    reported_at = models.DateTimeField()
+    passed_in = models.ForeignKey(Revision, on_delete=models.SET_NULL, null=True, related_name="+")
+    """The first later version for which it passed, or has a row of its own."""
+    removed_in = models.PositiveIntegerField(null=True)
+    """The `number` of the first approved version that lacks the scenario."""
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("revision", "scenario", "key", "system"), name="failed_test_of_system"),
+            models.UniqueConstraint(fields=("revision", "scenario", "key", "person"), name="failed_test_of_person"),
+            models.CheckConstraint(
+                condition=Q(system__isnull=False, person__isnull=True) | Q(system__isnull=True, person__isnull=False),
+                name="failed_test_has_reporter",
+            ),
+        )
+
+    @property
+    def reporter_name(self) -> str:
+        reporter = self.system or self.person
+        return reporter.name if reporter else "Another system"
+
+    def counts_for(self, revision: Revision) -> bool:
+        if self.removed_in is not None and self.removed_in <= revision.number:
+            return False
+        if self.passed_in and _carries_over(self.passed_in, revision):
+            return False
+        return _carries_over(self.revision, revision)
+
+
+def _carries_over(tested: Revision, revision: Revision) -> bool:
+    return tested.pk == revision.pk or (tested.approved_at is not None and tested.number < revision.number)

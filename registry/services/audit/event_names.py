@@ -60,6 +60,7 @@ LABELS: dict[str, str] = {
     "override.begun": "Override started",
     "override.ended": "Override ended",
     "override.reviewed": "Override reviewed",
+    "scenario.dismissed": "Failed tests dismissed",
     "scenario.reported": "Scenario results reported",
     "check.started": "Synthetic check started",
     "check.stopped": "Synthetic check stopped",

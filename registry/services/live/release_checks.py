@@ -181,6 +181,10 @@ def _check_tests(integration: Integration, revision: Revision, *, requires_resul
         return Check("tests", "not_checked", f"Not known. {doubt}")
     if not outcomes:
         return Check("tests", "not_checked", f"No test results were reported for {revision.version}.")
+    if doubt := next((entry.doubt for entry in standing.values() if entry.doubt), ""):
+        if requires_results:
+            return Check("tests", "failed", f"{doubt}.", "Run those tests again, or dismiss it under Test results.")
+        return Check("tests", "not_checked", f"Not known. {doubt}.")
     return Check("tests", "passed", f"All reported tests of {revision.version} passed.")
 
 

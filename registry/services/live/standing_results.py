@@ -2,20 +2,21 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from django.db.models import Q
+from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
 from registry.formats.exporters import pact
-from registry.models import Revision, ScenarioResult, Version, to_version
+from registry.models import FailedTest, Revision, ScenarioResult, Version, to_version
 from registry.models.monitoring.scenarios import RETENTION
 
 TESTED_SECTIONS = ("contracts", "events")
 
 MAX_RESULT_AGE = timedelta(days=30)
+_LARGE_COLUMNS = ("document", "section_hashes", "stored_identities", "defaults")
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +24,10 @@ class Standing:
     result: ScenarioResult
     is_current: bool
     """False for a pass from before its scenario, the contracts or the events changed."""
+    has_failed_tests: bool = False
+    """Whether only a pass of the same tests ends the failure."""
+    doubt: str = ""
+    """Why a pass proves nothing."""
 
     @property
     def tested_at(self) -> datetime:
@@ -66,8 +71,18 @@ def load_version_standing(version: Version) -> dict[str, Standing]:
 
 def end_removed(revision: Revision) -> None:
     """End the results of what a newly approved version lacks, so that they don't return with the title."""
-    rows = ScenarioResult.objects.filter(revision__integration=revision.integration_id, removed_in=None)
-    rows.exclude(scenario__in=hash_tests(to_version(revision))).update(removed_in=revision.number)
+    titles = ["", *hash_tests(to_version(revision))]
+    for model in (ScenarioResult, FailedTest):
+        rows = model.objects.filter(revision__integration=revision.integration_id, removed_in=None)
+        rows.exclude(scenario__in=titles).update(removed_in=revision.number)
+
+
+def select_failed_tests(integration_ids: Iterable[int]) -> QuerySet[FailedTest]:
+    """Select those of all versions, newest first."""
+    tests = FailedTest.objects.filter(revision__integration__in=integration_ids).order_by("-reported_at", "pk")
+    for relation in ("revision", "passed_in"):
+        tests = tests.select_related(relation).defer(*(f"{relation}__{name}" for name in _LARGE_COLUMNS))
+    return tests.select_related("system", "person")
 
 
 def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
@@ -76,13 +91,17 @@ def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
         ScenarioResult.objects.filter(revision__integration__in={revision.integration_id for revision in revisions})
         .filter(Q(revision__approved_at__isnull=False) | Q(revision__in=revisions))
         .select_related("system", "person", "revision")
-        .defer("revision__document", "revision__section_hashes", "revision__stored_identities", "revision__defaults")
+        .defer(*(f"revision__{name}" for name in _LARGE_COLUMNS))
+        .annotate(has_tests=Exists(FailedTest.objects.filter(revision__integration=OuterRef("revision__integration"))))
         .order_by("revision__number", "reported_at", "pk")
     )
     _add_missing_hashes(rows)
     rows_by_integration = defaultdict(list)
     for row in rows:
         rows_by_integration[row.revision.integration_id].append(row)
+    failed_tests = defaultdict(list)
+    for test in select_failed_tests({row.revision.integration_id for row in rows if row.has_tests}):
+        failed_tests[test.revision.integration_id].append(test)
     standing = {}
     for version in versions:
         revision = version.revision
@@ -94,7 +113,37 @@ def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
             if row.is_of(version) or ((is_inherited or is_of_draft) and not is_removed):
                 histories[row.scenario].append(row)
         standing[revision.pk] = _choose_all(version, histories) if histories else {}
+        if own_tests := [test for test in failed_tests[revision.integration_id] if test.counts_for(revision)]:
+            _apply_failed_tests(standing[revision.pk], version, own_tests)
     return standing
+
+
+def _apply_failed_tests(standing: dict[str, Standing], version: Version, tests: list[FailedTest]) -> None:
+    """Let failed tests overrule the last run. One without a scenario may belong to any of them."""
+    tests_by_title = defaultdict(list)
+    for test in tests:
+        tests_by_title[test.scenario].append(test)
+    unmatched = tests_by_title[""]
+    for title in hash_tests(version):
+        if own_tests := tests_by_title[title]:
+            newest = own_tests[0]
+            failure = ScenarioResult(
+                scenario=title,
+                outcome=ScenarioResult.Outcome.FAILED,
+                detail=summarize_names(newest.detail, len(own_tests)),
+                url=newest.url,
+                system=newest.system,
+                person=newest.person,
+                reported_at=newest.reported_at,
+            )
+            standing[title] = Standing(failure, is_current=True, has_failed_tests=True)
+        elif unmatched and title in standing and standing[title].result.verified_at is None:
+            doubt = f"A failure matches no scenario: {summarize_names(unmatched[0].detail, len(unmatched))}"
+            standing[title] = replace(standing[title], doubt=doubt)
+
+
+def summarize_names(first_name: str, count: int) -> str:
+    return f"{first_name} and {count - 1:,} more" if count > 1 else first_name
 
 
 def _add_missing_hashes(rows: Sequence[ScenarioResult]) -> None:

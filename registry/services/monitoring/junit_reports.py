@@ -3,21 +3,27 @@
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from hashlib import sha256
+
+from django.db import transaction
+from django.utils import timezone
 
 from registry.access import permissions
 from registry.design.record.characters import escape_hidden
 from registry.formats import junit
-from registry.models import Integration, Person, System, Version
-from registry.services.live.standing_results import hash_tests
-from registry.services.monitoring import scenario_results
+from registry.models import FailedTest, Integration, Person, System, Version
+from registry.services import locks
+from registry.services.live.standing_results import hash_tests, summarize_names
+from registry.services.monitoring import failed_tests, scenario_results
 from registry.services.monitoring.scenario_results import Reported
-from registry.services.validation import Validator
+from registry.services.validation import Validator, mask_and_advise
 
 
 @dataclass(slots=True)
 class Receipt:
     stored: dict[str, scenario_results.Outcome] = field(default_factory=dict)
     unmatched_tests: list[str] = field(default_factory=list)
+    unmatched_failures: list[str] = field(default_factory=list)
     skipped_tests: list[str] = field(default_factory=list)
 
 
@@ -37,28 +43,79 @@ def report(
     validator.raise_if_invalid()
     matcher = junit.TitleMatcher(hash_tests(version))
     receipt = Receipt()
+    unmatched_failures = []
     cases_by_title = defaultdict(list)
     for case in cases:
         titles = matcher.match(case)
         if not titles:
             receipt.unmatched_tests.append(case.label)
+            if case.outcome == "failed":
+                unmatched_failures.append(case)
         elif case.outcome == "skipped":
             receipt.skipped_tests.append(case.label)
         else:
             for title in titles:
                 cases_by_title[title].append(case)
     results = [_summarize(title, own_cases, url) for title, own_cases in cases_by_title.items()]
-    if results:
-        scenario_results.report(integration, version, results, by=by)
+    now = timezone.now()
+    reporter = {"system" if isinstance(by, System) else "person": by}
+    failures = [
+        FailedTest(
+            revision=version.revision, scenario=title, key=key, detail=name, url=url, reported_at=now, **reporter
+        )
+        for (title, key), name in _index_failures(cases_by_title, unmatched_failures).items()
+    ]
+    passed_keys = _list_passed_keys(cases)
+    with transaction.atomic():
+        locks.lock_integration(integration.pk)
+        has_changes = failed_tests.store_run(version, failures, passed_keys, by=by)
+        if results or has_changes:
+            scenario_results.report(
+                integration, version, results, by=by, at=now, unmatched_failure_count=len(unmatched_failures)
+            )
     receipt.stored = {summary.scenario: summary.outcome for summary in results}
+    receipt.unmatched_failures = list(dict.fromkeys(case.failure_label for case in unmatched_failures))
     return receipt
 
 
-def _summarize(title: str, cases: list[junit.Case], url: str) -> Reported:
+def _index_failures(
+    cases_by_title: Mapping[str, list[junit.Case]], unmatched_failures: list[junit.Case]
+) -> dict[tuple[str, str], str]:
+    """Return the name of each failure, by its scenario and key."""
+    failures = {("", _hash_place(case.place)): case for case in unmatched_failures}
+    for title, cases in cases_by_title.items():
+        for case in cases:
+            if case.crashed_place is not None:
+                failures["", _hash_place(case.place)] = case
+            elif case.outcome == "failed":
+                failures[title, _hash_test(case)] = case
+    return {key: _format_name(case) for key, case in failures.items()}
+
+
+def _list_passed_keys(cases: list[junit.Case]) -> set[str]:
+    """Return the keys of the tests that passed, and of the places whose tests ran."""
+    places = set()
+    for case in cases:
+        if case.outcome != "skipped" and case.crashed_place is None:
+            places.update(case.list_enclosing_places())
+    return {_hash_test(case) for case in cases if case.outcome == "passed"} | set(map(_hash_place, places))
+
+
+def _hash_test(case: junit.Case) -> str:
+    return sha256(f"test {case.label}".encode()).hexdigest()
+
+
+def _hash_place(place: str) -> str:
+    return sha256(f"place {place}".encode()).hexdigest()
+
+
+def _format_name(case: junit.Case) -> str:
     """Name the test, but leave out its message and output, which can hold anything."""
+    return mask_and_advise(escape_hidden(case.failure_label))[:300]
+
+
+def _summarize(title: str, cases: list[junit.Case], url: str) -> Reported:
     failures = [case for case in cases if case.outcome == "failed"]
-    first, *others = failures or cases
-    detail = escape_hidden(first.label)[:300]
-    if others:
-        detail += f" and {len(others):,} more"
+    named_cases = failures or cases
+    detail = summarize_names(_format_name(named_cases[0]), len(named_cases))
     return Reported(title, "failed" if failures else "passed", detail, url)

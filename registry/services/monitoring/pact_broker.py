@@ -105,7 +105,7 @@ def _store(integration: Integration, version: Version, title: str, report: Repor
             return False
         scenario_results.withdraw(integration, version, title, by=provider)
         return True
-    if standing and not _replaces(report, standing.result):
+    if standing and (standing.has_failed_tests or not _replaces(report, standing.result)):
         return False
     scenario_results.report(integration, version, [report], by=provider)
     return True

@@ -11,10 +11,21 @@ from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Integration, LivePeriod, Person, Revision, ScenarioResult, System, Version, to_version
+from registry.models import (
+    FailedTest,
+    Integration,
+    LivePeriod,
+    Person,
+    Revision,
+    ScenarioResult,
+    System,
+    Version,
+    to_version,
+)
 from registry.services.audit import events
 from registry.services.live import standing_results
 from registry.services.live.standing_results import hash_tests, load_version_standing
+from registry.services.monitoring import failed_tests
 from registry.services.validation import Validator
 
 Outcome = Literal["passed", "failed"]
@@ -35,10 +46,18 @@ class Reported:
 
 
 @transaction.atomic
-def report(integration: Integration, version: Version, results: Sequence[Reported], *, by: Person | System) -> None:
+def report(
+    integration: Integration,
+    version: Version,
+    results: Sequence[Reported],
+    *,
+    by: Person | System,
+    at: datetime | None = None,
+    unmatched_failure_count: int = 0,
+) -> None:
     """Store the results, each in place of the scenario's last one. If one is invalid, none is stored."""
     permissions.require_result_reporter(by, integration)
-    now = timezone.now()
+    now = at or timezone.now()
     validator = Validator()
     hashes = hash_tests(version)
     rows: dict[str, ScenarioResult] = {}
@@ -82,11 +101,13 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
             "is_withdrawn",
         ),
     )
-    event_data = {
+    event_data: dict[str, object] = {
         "version": version.number,
         "content_hash": version.content_hash,
         "results": {title: row.outcome for title, row in rows.items()},
     }
+    if unmatched_failure_count:
+        event_data["unmatched_failures"] = unmatched_failure_count
     subject = f"integration/{integration.slug}"
     events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
 
@@ -110,7 +131,10 @@ def list_titles(version: Version) -> list[str]:
 @transaction.atomic
 def prune(*, at: datetime | None = None) -> int:
     """Delete results that were received over 90 days ago, unless a failure would be lost or would return."""
-    outdated = ScenarioResult.objects.outdated(at or timezone.now())
+    now = at or timezone.now()
+    failed_tests.prune(now)
+    own_tests = FailedTest.objects.filter(revision=OuterRef("revision"), scenario=OuterRef("scenario"))
+    outdated = ScenarioResult.objects.outdated(now).filter(~Exists(own_tests))
     same_test = ScenarioResult.objects.filter(
         revision__integration=OuterRef("revision__integration"), scenario=OuterRef("scenario")
     )

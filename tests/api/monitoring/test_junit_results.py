@@ -55,6 +55,7 @@ def test_the_file_of_a_real_run_is_reported(run, tmp_path, capsys):
     assert capsys.readouterr().out.splitlines() == [
         "matches no scenario: test_shop: test_rounding",
         "skipped: test_shop: test_an_order_is_paid_late",
+        "FAILED, and matches no scenario: test_shop: test_rounding",
         f"{PAID}: passed, version 1.0",
         f"{FAILS}: failed, version 1.0",
     ]
@@ -95,6 +96,13 @@ def test_a_report_without_results_ends_with_1(run, tmp_path, capsys, name, messa
     (tmp_path / "a.xml").write_text("<testsuites/>")
     assert run("report", "--junit", name) == 1
     assert message in capsys.readouterr().err
+
+
+def test_a_pass_names_the_test_that_is_still_failed(run, tmp_path, capsys):
+    (tmp_path / "a.xml").write_text('<testsuite><testcase name="anOrderIsPaidLate"><error/></testcase></testsuite>')
+    (tmp_path / "b.xml").write_text(PASSING, "utf-8")
+    assert [run("report", "--junit", name) for name in ("a.xml", "b.xml")] == [0, 0]
+    assert "still failed for ann: anOrderIsPaidLate" in capsys.readouterr().out
 
 
 def test_the_api_names_its_limit(approved, client_for, ann):

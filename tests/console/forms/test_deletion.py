@@ -38,7 +38,7 @@ STAYING = {
     "ReleasedVersion.revision LivePeriod.integration ReleasedVersion.integration",
     "only exists beside an approved version": "ShelvedDraft.revision",
     "its releases block": "LivePeriod.environment ReleasedVersion.environment",
-    "only the reference is cleared": "IndexedParty.system Integration.current",
+    "only the reference is cleared": "IndexedParty.system Integration.current FailedTest.passed_in",
 }
 BY_NAME = {
     "blocks": "IndexedParty.system_slug IndexedParty.team_slug ApprovalRule.systems ApprovalRule.teams Webhook.team "

@@ -218,6 +218,13 @@
   wrong_until: 0.9.0
   differences: []
 
+- reason: >-
+    Another test or system cleared a failed test, a run with unmatched failures counted as a pass, and a passed rerun of
+    gotestsum failed.
+  test: tests/registry/services/monitoring/test_failed_tests.py::test_the_gate_follows_what_each_pipeline_last_saw
+  wrong_until: 0.9.0
+  differences: []
+
 - reason: Generated files ended streams at a call's deadline, and listed no difference.
   test: tests/registry/formats/dialects/test_streams.py::test_real_streams_outlast_the_deadline_of_a_call
   wrong_until: 0.9.0

@@ -41,6 +41,8 @@ _PLACES = """
             WHERE state = 'different' AND ended_at IS NULL
         UNION ALL SELECT live.*, id::text FROM live JOIN registry_loadedrules USING (integration_id)
         UNION ALL SELECT live.*, id::text FROM live JOIN registry_loadedroutes USING (integration_id)
+        UNION ALL SELECT live.*, (failure.id, passed_in_id)::text FROM registry_failedtest failure
+            JOIN registry_revision revision ON revision.id = revision_id JOIN live USING (integration_id)
         UNION ALL SELECT live.*, (result.id, outcome)::text FROM registry_scenarioresult result
             JOIN registry_revision revision ON revision.id = revision_id JOIN live USING (integration_id)
     ), place AS (

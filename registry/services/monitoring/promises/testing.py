@@ -93,6 +93,8 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
             )
         elif not standing.is_current:
             yield reported(State.NOT_KNOWN, "The design has changed since the last run", report)
+        elif standing.doubt:
+            yield reported(State.NOT_KNOWN, standing.doubt, details)
         elif standing.is_old(now):
             yield reported(State.NOT_KNOWN, f"The last run is over {MAX_RESULT_AGE.days} days old", report)
         else:

@@ -75,9 +75,13 @@ def _report_junit(remote: Remote, path: str, args: argparse.Namespace) -> int:
         print(f"matches no scenario: {name}")
     for name in receipt["skipped_tests"]:
         print(f"skipped: {name}")
+    for name in receipt.get("unmatched_failures", ()):
+        print(f"FAILED, and matches no scenario: {name}")
     for scenario in receipt["scenarios"]:
         title = scenario["scenario"]
         print(f"{title}: {receipt['stored'].get(title, 'not in this run')}, version {receipt['version']}")
+        if scenario["outcome"] == "failed" and receipt["stored"].get(title) != "failed":
+            print(f"  still failed for {scenario['reported_by']}: {scenario['detail'] or title}")
     if not receipt["stored"]:
         raise ValueError("no test that ran has the title of a scenario in its name")
     return 0
