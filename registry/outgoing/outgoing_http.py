@@ -15,7 +15,9 @@ from urllib.parse import quote, urlsplit
 import httpcore2
 
 from registry.outgoing import outgoing_routes
+from registry.support import decompression
 
+NOT_HTTPS = "is not https"
 TIMEOUT_S = 15.0
 MAX_RESPONSE_SIZE = 64_000
 NEXT_ADDRESS_AFTER_S = 2.0
@@ -25,6 +27,12 @@ IPV4_EMBEDDING_NETWORKS = (ipaddress.IPv6Network("64:ff9b::/96"), ipaddress.IPv6
 """NAT64 (RFC 6052) and IPv4-compatible addresses (RFC 4291)."""
 INTERNAL_NETWORKS = (ipaddress.IPv6Network("64:ff9b:1::/48"), ipaddress.IPv6Network("fec0::/10"))
 """Local-use NAT64 addresses (RFC 8215), and the deprecated site-local addresses (RFC 3879)."""
+_UNPACKERS = {
+    "gzip": decompression.read_gzip,
+    "x-gzip": decompression.read_gzip,
+    "deflate": decompression.read_deflate,
+    "zstd": decompression.read_zstd,
+}
 
 
 class BlockedAddressError(Exception):
@@ -44,6 +52,22 @@ class Response:
     status: int
     body: bytes
     retry_after: str = ""
+    encoding: str = ""
+
+    def unpack(self) -> bytes | None:
+        """Return the body without its compression, or None if either form is too long. Raises RequestError."""
+        body = self.body
+        if len(body) >= MAX_RESPONSE_SIZE:
+            return None
+        if self.encoding in _UNPACKERS:
+            try:
+                body = _UNPACKERS[self.encoding](body, MAX_RESPONSE_SIZE)
+            except decompression.ERRORS:
+                # Some servers label plain text as compressed.
+                return body
+        elif self.encoding == "br":
+            raise RequestError("The response is compressed with Brotli. Only gzip, deflate and zstd are read.")
+        return body if len(body) < MAX_RESPONSE_SIZE else None
 
 
 def check_url(url: str, allowed: Iterable[Network] = ()) -> str:
@@ -60,7 +84,7 @@ def check_url(url: str, allowed: Iterable[Network] = ()) -> str:
     if parts.username or parts.password or parts.fragment:
         return "contains a password or a fragment"
     if parts.scheme == "http" and not _is_literal_in(parts.hostname, allowed):
-        return "is not https"
+        return NOT_HTTPS
     return ""
 
 
@@ -90,11 +114,11 @@ def send(
             with pool.stream(
                 method, _encode_url(url), headers=list(headers.items()), content=body, extensions={"timeout": timeout}
             ) as response:
-                retry_after = [value for name, value in response.headers if name.lower() == b"retry-after"]
                 return Response(
                     response.status,
                     _read_limited(response.iter_stream(), max_size, ends_at),
-                    b"".join(retry_after).decode("latin-1"),
+                    _get_header(response, b"retry-after"),
+                    _get_header(response, b"content-encoding").lower(),
                 )
         except BlockedAddressError:
             raise
@@ -106,6 +130,10 @@ def send(
             ValueError,
         ) as error:
             raise RequestError(f"{type(error).__name__}: {error}"[:500], error) from None
+
+
+def _get_header(response: httpcore2.Response, wanted_name: bytes) -> str:
+    return b"".join(value for name, value in response.headers if name.lower() == wanted_name).decode("latin-1")
 
 
 def _encode_url(url: str) -> str:

@@ -3,7 +3,6 @@
 import base64
 import binascii
 import gzip
-import io
 import re
 import zlib
 from collections.abc import Callable
@@ -12,23 +11,22 @@ from functools import partial
 import zstandard
 
 from registry.brokers import Headers, get_header
+from registry.support.decompression import ERRORS, RAW_DEFLATE, ZLIB_STARTS, read_gzip, read_zstd
 
 from .base import CONTENT_ENCODING, MAX_EXPANDED_SIZE, Decoded, DecodeError, Layer
 
 GZIP_START = b"\x1f\x8b\x08"
 ZSTD_START = b"\x28\xb5\x2f\xfd"
 GZIP_IN_BASE64_START = b"H4sI"
-ZLIB_STARTS = (b"\x78\x01", b"\x78\x5e", b"\x78\x9c", b"\x78\xda")
 UNSUPPORTED = frozenset({"br", "brotli", "bzip2", "bz2", "lz4", "lzma", "snappy"})
-RAW_DEFLATE = -zlib.MAX_WBITS
 
 
 def decompress(body: bytes, headers: Headers) -> Decoded | None:
     """Return None if the body isn't compressed. Its first bytes decide, because labels are often missing or wrong."""
     if body.startswith(GZIP_START):
-        return _expand("gzip", _read_gzip, body), Layer("gzip", partial(gzip.compress, mtime=0))
+        return _expand("gzip", read_gzip, body), Layer("gzip", partial(gzip.compress, mtime=0))
     if body.startswith(ZSTD_START):
-        return _expand("zstd", _read_zstd, body), Layer("zstd", zstandard.compress)
+        return _expand("zstd", read_zstd, body), Layer("zstd", zstandard.compress)
     if body.startswith(GZIP_IN_BASE64_START):
         return _read_gzip_in_base64(body)
     labels = set(re.findall("[a-z0-9]+", get_header(headers, *CONTENT_ENCODING, "compression").lower()))
@@ -46,7 +44,7 @@ def _read_gzip_in_base64(body: bytes) -> Decoded | None:
     except binascii.Error:
         return None
     layer = Layer("gzip in Base64", lambda edited: base64.b64encode(gzip.compress(edited, mtime=0)))
-    return _expand("gzip", _read_gzip, compressed), layer
+    return _expand("gzip", read_gzip, compressed), layer
 
 
 def _try_deflate(body: bytes, window_bits: int) -> Decoded | None:
@@ -62,29 +60,12 @@ def _try_deflate(body: bytes, window_bits: int) -> Decoded | None:
     return expanded, Layer("deflate", partial(zlib.compress, wbits=window_bits))
 
 
-def _expand(name: str, read: Callable[[bytes], bytes], body: bytes) -> bytes:
+def _expand(name: str, read: Callable[[bytes, int], bytes], body: bytes) -> bytes:
     try:
-        expanded = read(body)
-    except (OSError, EOFError, zlib.error, zstandard.ZstdError):
+        expanded = read(body, MAX_EXPANDED_SIZE + 1)
+    except ERRORS:
         raise DecodeError(f"It starts like {name}, but is damaged or cut off.") from None
     _check_size(expanded)
-    return expanded
-
-
-def _read_gzip(body: bytes) -> bytes:
-    with gzip.GzipFile(fileobj=io.BytesIO(body)) as file:
-        return file.read(MAX_EXPANDED_SIZE + 1)
-
-
-def _read_zstd(body: bytes) -> bytes:
-    with zstandard.ZstdDecompressor().stream_reader(body, read_across_frames=True) as reader:
-        expanded = reader.read(MAX_EXPANDED_SIZE + 1)
-    if len(expanded) <= MAX_EXPANDED_SIZE:
-        # The stream reader has a limit, but doesn't report a frame that is cut off.
-        first_frame = zstandard.ZstdDecompressor().decompressobj()
-        first_frame.decompress(body)
-        if not first_frame.eof:
-            raise EOFError
     return expanded
 
 
