@@ -26,6 +26,8 @@ class NewSyntheticCheck(Shape):
     """REST and WebSocket: the path below the base URL. gRPC: the service. AMQP: the broker. Files: another folder."""
     secret: Text = Field(default="", examples=["payments-read"])
     """The file with the credential, in the integration's folder in `CHECK_SECRETS`."""
+    token_endpoint: Text | None = Field(default=None, examples=["https://auth.example.com/oauth2/token"])
+    """Where to fetch a token with the secret's `client_id:client_secret`. Empty for none. Default: unchanged."""
 
 
 class SyntheticCheckResult(Shape):
@@ -50,7 +52,9 @@ class SyntheticCheckResult(Shape):
     outcome: Literal["passed", "failed", "not_checked"]
     """The last result."""
     detail: str
-    """Why the check failed."""
+    """Why the check failed, or why it got no token."""
+    token_endpoint: str
+    """Where it fetches its token. Empty if it fetches none."""
     duration_ms: int | None
     """How long the last response took."""
     checked_at: datetime | None
@@ -113,7 +117,7 @@ class SyntheticCheckDetail(Endpoint):
         if target_environment is None or owner.in_force is None:
             raise Http404
         body = bodies.parse_body(request, NewSyntheticCheck)
-        synthetic_checks.start(owner, target_environment, contract, path=body.path, secret=body.secret, by=by)
+        synthetic_checks.start(owner, target_environment, contract, **body.model_dump(), by=by)
         return _load_result(owner, environment, contract)
 
     @describe(SyntheticCheckResult, "not-found", operation_id="stop_synthetic_check")
@@ -143,6 +147,7 @@ def _serialize_result(target: CheckTarget) -> SyntheticCheckResult:
         environment=target.environment.slug,
         method=request.method if request else "",
         url=request.url if request else "",
+        token_endpoint=check.token_endpoint if check else "",
         detail=check.detail if check else "",
         duration_ms=check.duration_ms if check else None,
         checked_at=check.checked_at if check else None,

@@ -15,7 +15,7 @@ from console.forms.form_pages import FormData
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import Integration
+from registry.models import Integration, SyntheticCheck
 from registry.services import locks
 from registry.services.monitoring import synthetic_checks
 
@@ -54,6 +54,16 @@ HELP = {
 class CheckForm(forms.Form):
     path = forms.CharField(required=False, max_length=2_000)
     secret = forms.CharField(required=False, max_length=100)
+    fetches_token = forms.BooleanField(
+        required=False,
+        label="Fetch a token with client credentials",
+        help_text="The file then has client_id:client_secret, which goes only to the token endpoint.",
+    )
+    token_endpoint = forms.CharField(
+        required=False,
+        max_length=2_000,
+        help_text="If the record doesn't name this server, the file needs the URL as its second line.",
+    )
 
     def __init__(
         self, posted: QueryDict | None, *, initial: FormData, target: synthetic_checks.CheckTarget, slug: str
@@ -66,6 +76,15 @@ class CheckForm(forms.Form):
             f"The name of the file with {secret_content}. An operator puts it in the folder {slug} of CHECK_SECRETS. "
             "Leave it empty if the request needs none."
         )
+        if secret_content != TOKEN:
+            del self.fields["fetches_token"], self.fields["token_endpoint"]
+
+    def clean(self) -> None:
+        if self.cleaned_data.get("fetches_token") and not self.cleaned_data.get("token_endpoint"):
+            self.add_error("token_endpoint", "Enter the URL that issues the token.")
+        elif self.cleaned_data.get("token_endpoint") not in (None, "", self.initial["token_endpoint"]):
+            if not self.cleaned_data["fetches_token"]:
+                self.add_error("fetches_token", "Tick this to use the token endpoint, or delete the URL.")
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -76,6 +95,8 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     overview_url = reverse("integration", args=[slug], query={"environment": environment})
 
     def submit(fields: FormData) -> HttpResponse:
+        if not fields.pop("fetches_token", False):
+            fields["token_endpoint"] = ""
         check = synthetic_checks.start(integration, target.environment, contract, **fields, by=get_user(request))
         when = "once it is served" if check.is_paused else "within a minute"
         messages.success(request, f"{place} is checked {when}.")
@@ -115,8 +136,14 @@ def stop(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
 
 
 def _build_initial(target: synthetic_checks.CheckTarget) -> FormData:
-    secret = target.check.secret if target.check else ""
-    return {"path": target.path, "secret": secret, older_tabs.UNSHOWN: target.is_running}
+    check = target.check or SyntheticCheck()
+    return {
+        "path": target.path,
+        "secret": check.secret_name,
+        "fetches_token": bool(check.token_endpoint),
+        "token_endpoint": check.token_endpoint or target.signed_token_endpoint,
+        older_tabs.UNSHOWN: target.is_running,
+    }
 
 
 def _find_target(

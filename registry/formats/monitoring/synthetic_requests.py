@@ -48,6 +48,7 @@ class SyntheticRequest:
     """The module of `registry.outgoing.probes` that sends it."""
     subject: str = ""
     """The gRPC service, the exchange, or the pattern of file names."""
+    scopes: tuple[str, ...] = ()
     frame_schemas: tuple[str, ...] = ()
     schedule: str = ""
     """When files are written."""
@@ -88,7 +89,9 @@ def build_synthetic_request(
         raise CannotCheck(f"The approved version has no contract {name}.")
     base = to_handshake_url(contract.find_endpoint(environment) or "")
     limit_ms = min(contract.policy.for_environment(environment).timeouts.read_ms or DEFAULT_LIMIT_MS, MAX_LIMIT_MS)
-    request = SyntheticRequest("GET", base, *_get_credential_header(contract), limit_ms)
+    request = SyntheticRequest(
+        "GET", base, *_get_credential_header(contract), limit_ms, scopes=contract.authentication.scopes
+    )
     match contract.protocol:
         case "amqp":
             url = _find_broker_url(brokers, path, environment)
@@ -133,6 +136,8 @@ def compute_next_run(trigger: str, after: datetime, share: float) -> datetime:
 
 def _build_rest_request(request: SyntheticRequest, contract: Contract, path: str) -> SyntheticRequest:
     if not path:
+        if example := find_default_path(contract):
+            raise CannotCheck(f"Enter a path, such as {example}.")
         raise CannotCheck("The contract has no GET operation without parameters. Enter a path.")
     operation = _find_operation(contract, path)
     responses = [response for response in operation.responses if response.status] if operation else []

@@ -43,6 +43,12 @@ class SyntheticCheck(models.Model):
     """The path and query below the contract's base URL, or the gRPC service, the broker or the folder."""
     secret = models.CharField(max_length=100, blank=True)
     """The name of the file that contains the credential."""
+    token_endpoint = models.CharField(max_length=2_000, blank=True, default="", db_default="")
+    """Where the check fetches its token. It doesn't follow the record."""
+    is_endpoint_signed = models.BooleanField(default=False, db_default=False)
+    """Whether the record named that server when it was chosen."""
+    client_secret = models.CharField(max_length=100, blank=True, default="", db_default="")
+    """The file with the client's credentials. It isn't in `secret`, which 0.9.0 would send to the provider."""
     started_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     started_at = models.DateTimeField()
     due_at = models.DateTimeField(null=True)
@@ -65,8 +71,21 @@ class SyntheticCheck(models.Model):
             models.UniqueConstraint(fields=("integration", "environment", "contract"), name="synthetic_check_once"),
             models.CheckConstraint(condition=Q(outcome__in=["", "passed", "failed"]), name="synthetic_check_outcome"),
             models.CheckConstraint(condition=both_or_neither("duration_ms", "checked_at"), name="synthetic_check_run"),
+            models.CheckConstraint(
+                condition=Q(token_endpoint="", client_secret="") | (~Q(token_endpoint="") & ~Q(client_secret="")),
+                name="synthetic_check_client",
+            ),
         )
         indexes = (models.Index(fields=("due_at",), condition=Q(due_at__isnull=False), name="synthetic_check_due"),)
+
+    @property
+    def secret_name(self) -> str:
+        return self.client_secret or self.secret
+
+    @property
+    def lacks_credentials(self) -> bool:
+        """Whether the last run couldn't ask the provider. `detail` says why."""
+        return bool(self.token_endpoint and self.due_at and self.detail and not self.outcome)
 
     def has_run_lately(self, now: datetime) -> bool:
         """Whether the last result is about what is served, and no run was missed since."""

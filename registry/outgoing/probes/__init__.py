@@ -1,7 +1,7 @@
 """Sends the request of a synthetic check, in the protocol of its contract. No probe writes or consumes anything."""
 
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from importlib import import_module
 
@@ -10,6 +10,7 @@ from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
 from registry.outgoing.probes.access import Access
 from registry.outgoing.probes.folders import Listing, build_listing, require_recent
+from registry.outgoing.probes.tokens import CredentialsError, Issuer, fetch_token
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,18 +20,25 @@ class Result:
     duration_ms: int
     problem: str = ""
     listing: Listing | None = None
+    lacks_credentials: bool = False
+    """Whether the provider was not asked, because the check's credentials don't work."""
 
 
-def run(request: SyntheticRequest, access: Access) -> Result:
+def run(request: SyntheticRequest, access: Access, issuer: Issuer | None = None) -> Result:
     """Send a request once, and compare the response with the contract."""
     # Only workers that check a protocol load its library.
     probe = import_module(f"{__name__}.{request.probe}").probe
     started = time.monotonic()
     problem, listing = "", None
     try:
+        if issuer:
+            access = replace(access, secret="", token=fetch_token(issuer, request.scopes, access))
+            started = time.monotonic()
         entries = probe(request, access)
         if entries is not None and (listing := build_listing(request, entries)):
             require_recent(request, listing)
+    except CredentialsError as error:
+        return Result(0, str(error), lacks_credentials=True)
     except BlockedAddressError as error:
         problem = f"Not connected: {error}. Operators can allow its network in CHECK_NETWORKS."
     except RequestError as failure:

@@ -2,12 +2,13 @@
 
 import socket
 import ssl
+import time
 from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
 
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing import outgoing_routes
+from registry.outgoing import outgoing_http, outgoing_routes
 from registry.outgoing.outgoing_http import Network, RequestError, resolve_allowed_address
 
 PORTS = {"http": 80, "https": 443, "amqp": 5672, "amqps": 5671, "sftp": 22, "ftp": 21, "ftps": 21}
@@ -22,6 +23,8 @@ class Access:
     """The integration's own folder of secrets, so that no check can send the secret of another."""
     name: str = ""
     secret: str = field(default="", repr=False)
+    token: str = field(default="", repr=False)
+    """What an issuer gave for the secret. The provider gets only this."""
 
     @classmethod
     def read(cls, networks: tuple[Network, ...], folder: Path, name: str) -> "Access":
@@ -48,6 +51,20 @@ class Access:
         """Connect to the checked address, through the proxy if it applies."""
         return outgoing_routes.current.open_socket(urlsplit(url).hostname or "", *self.resolve_address(url), timeout_s)
 
+    def send(
+        self, method: str, url: str, body: bytes, headers: dict[str, str], timeout_s: float
+    ) -> outgoing_http.Response:
+        return outgoing_http.send(
+            method,
+            url,
+            body,
+            {"Accept": "application/json", "User-Agent": "integration-registry", **headers},
+            allowed=self.networks,
+            timeout_s=timeout_s,
+            tls=self.create_tls_context() if self.certificate or self.authorities else None,
+            ends_at=time.monotonic() + 2 * timeout_s,
+        )
+
     def create_tls_context(self) -> ssl.SSLContext:
         if self.authorities:
             context = ssl.create_default_context(cafile=self.authorities)
@@ -59,6 +76,10 @@ class Access:
 
     def headers(self, request: SyntheticRequest) -> dict[str, str]:
         """Return the header with the credential, if the secret is a token."""
+        if self.token:
+            header = request.header or "Authorization"
+            scheme = "Bearer" if header.lower() == "authorization" else request.scheme
+            return {header: f"{scheme} {self.token}".strip()}
         if not self.secret or self.certificate:
             return {}
         # Libraries would quote an invalid value in their error.

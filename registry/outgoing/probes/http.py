@@ -1,36 +1,24 @@
 """Calls a REST or GraphQL provider, and compares status and body with the contract."""
 
 import json
-import time
 
 from registry.design.definitions import schemas
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing import outgoing_http
 from registry.outgoing.outgoing_http import RequestError
 from registry.outgoing.probes.access import Access
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
-    headers = {"Accept": "application/json", "User-Agent": "integration-registry", **access.headers(request)}
+    headers = access.headers(request)
     if request.body:
         headers["Content-Type"] = "application/json"
-    tls = access.create_tls_context() if access.certificate or access.authorities else None
-    ends_at = time.monotonic() + 2 * request.limit_s
-    response = outgoing_http.send(
-        request.method,
-        request.url,
-        request.body,
-        headers,
-        allowed=access.networks,
-        timeout_s=request.limit_s,
-        tls=tls,
-        ends_at=ends_at,
-    )
+    response = access.send(request.method, request.url, request.body, headers, request.limit_s)
     if not (response.status in request.statuses if request.statuses else 200 <= response.status < 300):
         expected = " or ".join(map(str, request.statuses)) or "200 to 299"
         raise RequestError(f"Responded {response.status}, expected {expected}.")
-    if request.body_schema and request.method != "HEAD" and len(response.body) < outgoing_http.MAX_RESPONSE_SIZE:
-        if problem := find_difference(request.body_schema, response.body):
+    if request.body_schema and request.method != "HEAD":
+        body = response.unpack()
+        if body is not None and (problem := find_difference(request.body_schema, body)):
             raise RequestError(problem)
 
 

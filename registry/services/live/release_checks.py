@@ -274,6 +274,11 @@ def _check_synthetic_checks(integration: Integration, environment: Environment, 
     if failed_contracts:
         text = f"Failing checks in {environment.name}: {', '.join(sorted(failed_contracts))}."
         return Check("synthetic_checks", "failed", text, "See why on the integration's overview.")
+    if refused := next((check for check in running if check.lacks_credentials), None):
+        text = f"Not known for {refused.contract} in {environment.name}. {refused.detail}"
+        if requires_results:
+            return Check("synthetic_checks", "failed", text, "Correct the check's credentials.")
+        return Check("synthetic_checks", "not_checked", text)
     late_contracts = sorted(check.contract for check in running if not check.has_run_lately(timezone.now()))
     if late_contracts and (outcomes or requires_results):
         text = f"Checks in {environment.name} that have not run lately: {', '.join(late_contracts)}."

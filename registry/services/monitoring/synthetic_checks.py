@@ -34,6 +34,7 @@ from registry.models import (
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import checked_versions
+from registry.services.monitoring import check_credentials
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict
@@ -60,6 +61,7 @@ class CheckTarget:
     month_percent: float | None = None
     """The share of runs that passed, in the last 24 hours and 30 days. None if there were none."""
     is_retired: bool = False
+    signed_token_endpoint: str = ""
 
     @property
     def is_running(self) -> bool:
@@ -82,9 +84,16 @@ class CheckTarget:
 
 @transaction.atomic
 def start(
-    integration: Integration, environment: Environment, contract: str, *, path: str = "", secret: str = "", by: Person
+    integration: Integration,
+    environment: Environment,
+    contract: str,
+    *,
+    path: str = "",
+    secret: str = "",
+    token_endpoint: str | None = None,
+    by: Person,
 ) -> SyntheticCheck:
-    """Start a check, or change its path and secret. Its first run is due at once."""
+    """Start a check, or change its path, secret and token endpoint. Its first run is due at once."""
     permissions.require_check_keeper(by, integration)
     locked_integration = locks.lock_integration(integration.pk)
     if locked_integration.in_force is None or locked_integration.state == Integration.State.RETIRED:
@@ -106,18 +115,28 @@ def start(
     # A check of a contract that is approved, but not served yet, starts paused.
     record = served_record if target_hash else locked_integration.in_force.record
     try:
-        build_synthetic_request(record, contract, environment.slug, path, load_amqp_brokers().get(environment.pk, ()))
+        request = build_synthetic_request(
+            record, contract, environment.slug, path, load_amqp_brokers().get(environment.pk, ())
+        )
     except CannotCheck as error:
         validator.add_error("path", str(error)[:1].lower() + str(error)[1:].rstrip("."), "Then start the check again.")
         validator.raise_if_invalid()
     now = timezone.now()
-    guards.refuse_typed({"path": path, "secret": secret})
-    defaults = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now, "stale_at": now}
+    earlier = locked_integration.synthetic_checks.filter(environment=environment, contract=contract).first()
+    design = next(candidate for candidate in record.contracts if candidate.name == contract)
+    columns = check_credentials.build_columns(earlier, design, request.url, secret, token_endpoint)
+    typed = {"path": path, "secret": secret}
+    if columns["token_endpoint"]:
+        typed["token_endpoint"] = columns["token_endpoint"]
+        if earlier and not earlier.outcome:
+            columns["detail"] = ""
+    guards.refuse_typed(typed)
+    defaults = {**columns, "path": path, "started_by": by, "started_at": now, "due_at": now, "stale_at": now}
     check, _ = SyntheticCheck.objects.update_or_create(
         integration=locked_integration, environment=environment, contract=contract, defaults=defaults
     )
     checked_versions.follow(check, target_hash)
-    record_event("check.started", check, {"path": path, "secret": secret}, by=by)
+    record_event("check.started", check, typed, by=by)
     return check
 
 
@@ -173,8 +192,9 @@ def _iter_targets(integration: Integration) -> Iterator[tuple[CheckTarget, bool]
         )
         day, month = pass_rates.get(check.pk if check else 0, (None, None))
         protocol = contract.protocol if contract else None
+        endpoint = contract.authentication.token_endpoint if contract else None
         target = CheckTarget(
-            environment, name, protocol or "rest", path, request, reason, check, day, month, is_retired
+            environment, name, protocol or "rest", path, request, reason, check, day, month, is_retired, endpoint or ""
         )
         yield target, contract is not None or target.is_running
 

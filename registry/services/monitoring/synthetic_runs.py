@@ -25,6 +25,7 @@ from registry.models import Integration, Revision, SyntheticCheck, SyntheticChec
 from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.outgoing import probes
 from registry.outgoing.probes import Access, Result
+from registry.outgoing.probes.tokens import Issuer
 from registry.services.live import checked_versions
 from registry.services.monitoring import synthetic_checks
 from registry.services.monitoring.files import recording
@@ -128,13 +129,15 @@ def _run_with_retry(check: SyntheticCheck, plan: RunPlan) -> Result:
         return Result(0, plan.problem)
     try:
         folder = Path(settings.CHECK_SECRETS) / check.integration.slug
-        access = Access.read(tuple(settings.CHECK_NETWORKS), folder, check.secret)
+        access = Access.read(tuple(settings.CHECK_NETWORKS), folder, check.secret_name)
     except (OSError, ValueError) as error:
-        return Result(0, f"The secret {check.secret} can't be read: {getattr(error, 'strerror', 'it is not UTF-8')}.")
-    result = probes.run(plan.request, access)
-    if result.problem:
+        problem = f"The secret {check.secret_name} can't be read: {getattr(error, 'strerror', 'it is not UTF-8')}."
+        return Result(0, problem, lacks_credentials=bool(check.token_endpoint))
+    issuer = Issuer(check.token_endpoint, check.is_endpoint_signed) if check.token_endpoint else None
+    result = probes.run(plan.request, access, issuer)
+    if result.problem and not result.lacks_credentials:
         time.sleep(SECOND_TRY_AFTER_S)
-        result = probes.run(plan.request, access)
+        result = probes.run(plan.request, access, issuer)
     return result
 
 
@@ -149,20 +152,25 @@ def _store(check: SyntheticCheck, result: Result) -> None:
         return
     if result.listing:
         recording.store_listing(locked_check, result.listing, now - timedelta(milliseconds=result.duration_ms))
-    before = locked_check.outcome
+    open_outages = SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at=None)
+    was_failing = locked_check.outcome == locked_check.Outcome.FAILED if locked_check.outcome else open_outages.exists()
     has_failed = bool(result.problem)
     locked_check.outcome = locked_check.Outcome.FAILED if has_failed else locked_check.Outcome.PASSED
+    if result.lacks_credentials:
+        locked_check.outcome = ""
     locked_check.detail = result.problem[:500]
     locked_check.duration_ms = result.duration_ms
     locked_check.checked_at = now
     locked_check.stale_at = (locked_check.due_at or now) + MAX_DELAY
     locked_check.save(update_fields=("outcome", "detail", "duration_ms", "checked_at", "stale_at"))
+    if result.lacks_credentials:
+        return
     hour = now.replace(minute=0, second=0, microsecond=0)
     with connection.cursor() as cursor:
         cursor.execute(_COUNT, [locked_check.pk, hour, int(not has_failed), int(has_failed)])
-    if has_failed and before != locked_check.Outcome.FAILED:
+    if has_failed and not was_failing:
         SyntheticCheckOutage.objects.create(synthetic_check=locked_check, started_at=now, detail=locked_check.detail)
         synthetic_checks.record_event("check.failed", check, {"detail": locked_check.detail}, by=None)
-    elif not has_failed and before == locked_check.Outcome.FAILED:
-        SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at__isnull=True).update(ended_at=now)
+    elif not has_failed and was_failing:
+        open_outages.update(ended_at=now)
         synthetic_checks.record_event("check.recovered", check, {}, by=None)

@@ -225,6 +225,11 @@
   wrong_until: 0.9.0
   differences: []
 
+- reason: A correct answer failed its synthetic check if it was compressed.
+  test: tests/registry/services/monitoring/test_check_tokens.py::test_a_compressed_answer_is_judged_like_a_plain_one
+  wrong_until: 0.9.0
+  differences: []
+
 - reason: Generated files ended streams at a call's deadline, and listed no difference.
   test: tests/registry/formats/dialects/test_streams.py::test_real_streams_outlast_the_deadline_of_a_call
   wrong_until: 0.9.0

@@ -10,7 +10,16 @@ from django.utils import timezone
 
 from registry.models import Disruption, DisruptionWatch, Person, sql
 from registry.services.audit import events
-from registry.services.monitoring.disruptions import calls, checks, files, messages, owners, planned_work, queues
+from registry.services.monitoring.disruptions import (
+    calls,
+    checks,
+    credentials,
+    files,
+    messages,
+    owners,
+    planned_work,
+    queues,
+)
 from registry.services.monitoring.disruptions.courses import Course
 from registry.services.monitoring.disruptions.messages import Message
 from registry.services.monitoring.disruptions.signs import Kind, State
@@ -18,7 +27,7 @@ from registry.services.notifications.notices import notify
 from registry.telemetry.current import WINDOW_S
 
 logger = logging.getLogger(__name__)
-KINDS = (calls.KIND, checks.KIND, queues.KIND, files.KIND)
+KINDS = (calls.KIND, checks.KIND, credentials.KIND, queues.KIND, files.KIND)
 LOCK = "SELECT pg_try_advisory_xact_lock(hashtext('announce disruptions')) AS is_locked"
 
 

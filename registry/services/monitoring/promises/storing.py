@@ -33,7 +33,8 @@ _PLACES = """
         UNION ALL SELECT integration_id, environment_id, postponements::text FROM registry_processtotal
             JOIN registry_instance instance ON instance.id = instance_id
             WHERE reported_at >= %(running_since)s AND postponements <> '[]'
-        UNION ALL SELECT integration_id, environment_id, (id, outcome, is_paused)::text FROM registry_syntheticcheck
+        UNION ALL SELECT integration_id, environment_id, (id, outcome, is_paused, detail = '')::text
+            FROM registry_syntheticcheck
         UNION ALL SELECT integration_id, environment_id, (listed_at,
             (SELECT max(arrived_at) FROM registry_filedelivery WHERE feed_id = feed.id))::text
             FROM registry_filefeed feed

@@ -106,6 +106,7 @@ def test_graphql_check_queries_typename() -> None:
             "The location must start with sftp://, ftps://, ftp://, s3:// or https://.",
         ),
         ({}, "staging", "/", "The contract has no base URL for staging."),
+        ({"operations": [{"method": "GET", "path": "/status"}]}, "production", "", "Enter a path, such as /status."),
         ({}, "production", "", "The contract has no GET operation without parameters. Enter a path."),
     ],
     ids=["contract", "broker", "location", "environment", "path"],
