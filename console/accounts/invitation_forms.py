@@ -15,6 +15,7 @@ from django.db.models.functions import Lower
 from console.accounts.people_forms import AccessForm, list_role_choices
 from registry.formats.pasted import addresses
 from registry.formats.pasted.addresses import Addressee
+from registry.formats.pasted.tables import Question, UnclearTable
 from registry.models import Person, Team
 from registry.models.reorganisations import select_unmerged_teams
 from registry.services.accounts.people import Access
@@ -35,8 +36,8 @@ class InviteeForm(forms.Form):
     is_lead = forms.BooleanField(label="Leads these teams", required=False)
 
     def __init__(self, parent: "InvitationForm", addressee: Addressee, holder: Person | None) -> None:
-        # A row is shown anew if its account has been created, deactivated or reactivated meanwhile.
-        state = f"{addressee.email} {holder and (holder.pk, holder.is_active)}"
+        # A row is shown anew if it is read differently, or its account has been created, deactivated or reactivated.
+        state = f"{addressee} {holder and (holder.pk, holder.is_active)}"
         prefix = f"row-{hashlib.sha256(state.encode()).hexdigest()[:12]}"
         name = addressee.name or (holder.name if holder else _suggest_name(addressee.email))
         posted = parent.data if f"{prefix}-name" in parent.data else None
@@ -99,6 +100,7 @@ class InvitationForm(AccessForm):
     addresses = forms.CharField(
         label="E-mail addresses",
         max_length=30_000,
+        strip=False,
         help_text="Type them, or paste them from an e-mail or a spreadsheet with names and teams.",
         widget=forms.Textarea(
             {"rows": 4, "spellcheck": "false", "placeholder": "e.g. Ann Archer <ann@example.com>; bob@example.com"}
@@ -108,6 +110,7 @@ class InvitationForm(AccessForm):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.rows: list[InviteeForm] = []
+        self.question: Question | None = None
 
     @cached_property
     def team_names(self) -> Mapping[str, str]:
@@ -131,7 +134,12 @@ class InvitationForm(AccessForm):
     def clean(self) -> None:
         if "addresses" not in self.cleaned_data:
             return
-        pasted = addresses.parse(self.cleaned_data["addresses"], self.team_slugs)
+        try:
+            pasted = addresses.parse(self.cleaned_data["addresses"], self.data)
+        except UnclearTable as unclear:
+            self.question = unclear.question
+            return
+        self.question = pasted.question
         emails = list(filter(_is_address, pasted.by_email))
         if unread := [*pasted.stray_texts, *(email for email in pasted.by_email if email not in emails)]:
             self.add_error("addresses", f"Not an e-mail address: {'; '.join(unread)}. Correct or remove it.")

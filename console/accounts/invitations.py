@@ -30,7 +30,7 @@ def invite(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     permissions.require_people_manager(by)
     form = InvitationForm(request.POST if request.method == "POST" else None)
-    if form.is_valid() and all(row.is_valid() for row in form.rows):
+    if form.is_valid() and form.rows and all(row.is_valid() for row in form.rows):
         rows = [row for row in form.rows if row.chosen_action != SKIP]
         if not rows:
             messages.info(request, "No one was invited.")
@@ -47,7 +47,7 @@ def invite(request: PageRequest) -> HttpResponse:
         "has_shared_access": form.is_bound and set(form.changed_data) - {"addresses"},
         "team_names": select_unmerged_teams().values_list("name", flat=True)[:MAX_SUGGESTIONS],
     }
-    has_errors = form.errors or any(row.errors for row in form.rows)
+    has_errors = form.errors or any(row.errors for row in form.rows) or (form.question and form.question.is_error)
     status = HTTPStatus.BAD_REQUEST if has_errors else HTTPStatus.OK
     return render(request, "console/accounts/invite.html", context, status=status)
 

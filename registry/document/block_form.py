@@ -15,6 +15,7 @@ from registry.document.blocks.listing import build_tree
 from registry.document.inputs.edits import Edit, Outcome, TypedText, UnsavedText
 from registry.document.nodes import NEW_ROW, Node
 from registry.document.pickers import Names
+from registry.formats.pasted import tables
 from registry.models import Revision
 
 
@@ -28,6 +29,9 @@ class BlockForm:
     """The fields that were under *Add* when the block was opened. They stay there, so nothing moves during typing."""
     unsaved: dict[Node, UnsavedText] = field(default_factory=dict)
     remarks: list[str] = field(default_factory=list)
+    paste: Edit | None = None
+    """A paste that waits until its columns are assigned."""
+    question_html: str = ""
 
     @classmethod
     def open(cls, revision: Revision, place: str, names: Names) -> "BlockForm | None":
@@ -116,7 +120,7 @@ def read_posted_form(post: Mapping[str, str], revision: Revision) -> tuple[str, 
         if choice == "mine":
             typed.seen = control.get("theirs", typed.seen)
         typed_texts.append(typed)
-    verb, _, place = post.get("act", "").partition(":")
+    verb, _, place = post.get("act", post.get("waiting_act", "")).partition(":")
     text = post.get(f"pasted.{place}", "")
     if post.get("paragraph", "").strip():
         # Whichever button was pressed, this text must not be lost.
@@ -129,6 +133,7 @@ def read_posted_form(post: Mapping[str, str], revision: Revision) -> tuple[str, 
             verb=verb,
             place=place,
             text=text,
+            answers={name: post[name] for name in post if name.startswith(tables.PREFIX)},
             seen_edits=base["seen_edits"],
         )
     except ValidationError:

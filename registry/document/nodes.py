@@ -1,6 +1,6 @@
 """A place as the document shows it, and the block in which it stands."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
@@ -235,10 +235,6 @@ class Block:
     def describe_fallbacks(self, node: Node) -> str:
         """Say what the SDKs do where it states no value."""
         return ""
-
-    def guess_header(self, rows: Sequence[Sequence[str]]) -> tuple[str, ...]:
-        """Return the headings of pasted rows whose columns are not those of its table."""
-        return ()
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         """Fill the other fields that a typed value implies. Return remarks on what was left out.

@@ -375,8 +375,9 @@ def test_pasted_spreadsheet_rows_are_undone_in_a_single_step(visit: Callable[...
     page = visit("ann", "contracts[payments-api].errors")
     before, cell, remarks = load_document(), "contracts.0.errors.4.status", page.locator(".form-remarks")
     paste(page, cell, "402\tDECLINED\tDo not retry\n504\tLATE\tRetry\tOnce more\tsurplus\n")
+    page.get_by_label("Column 5").select_option("Leave out")
+    page.keyboard.press("Enter")
     expect(remarks).to_contain_text("Pasted 2 rows, 1 over existing ones.")
-    expect(remarks).to_contain_text("no column left: surplus.")
     expect(find_field(page, cell)).to_be_focused()
     assert load_document()["contracts"][0]["errors"][4] == {"status": "402", "code": "DECLINED", "action": "escalate"}
     page.keyboard.press("Control+z")

@@ -137,8 +137,10 @@ def test_colleagues_are_invited_in_one_form(context, live_server, ada, cora, cat
     give_session(context, "ada", live_server.url)
     page.goto(f"{live_server.url}/people/invite/")
     page.get_by_label("E-mail addresses").fill(
-        f"Novak, Nina <nina@example.com>; {cora.email}\nTom Tan,tom@example.com,Lab"
+        f"Name,Email,Unit\nNina Novak,nina@example.com,\n,{cora.email},\nTom Tan,tom@example.com,Lab"
     )
+    page.get_by_role("button", name="Continue").click()
+    page.get_by_label("Unit", exact=True).select_option("Teams")
     page.get_by_role("button", name="Continue").click()
     page.get_by_label("Reactivate and invite").check()
     expect(page.get_by_text("Will be added as new: Lab")).to_be_visible()

@@ -95,13 +95,14 @@ def paste_cells(work: Workspace) -> None:
     start = pasting.find_start(work.root, work.edit.place)
     if start is None:
         raise Conflict(work.describe_deletion(work.edit.place), "Nothing was pasted.")
-    if layout := layout_pasting.read_layout(start.items, work.edit.text):
+    table = pasting.read_clipboard(start, work.edit.text, work.edit.answers)
+    if layout_pasting.is_layout(start, table):
         if start.items.children:
             work.require_seen(start.items)
-        work.outcome.remarks += layout_pasting.paste_layout(start, layout)
+        work.outcome.remarks += layout_pasting.paste_layout(start, table)
         return
     earlier_identities = {row.identity for row in start.items}
-    rows, remarks = pasting.paste(start, work.edit.text, work.names)
+    rows, remarks = pasting.paste(start, table, work.names)
     if any(row.identity in earlier_identities for row in rows):
         work.require_seen(start.items)
     if any(row.identity in earlier_identities for row in rows[1:]):

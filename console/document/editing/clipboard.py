@@ -1,101 +1,58 @@
-"""Splits text that was copied from a spreadsheet, a wiki or a Markdown table into a header row and rows of cells."""
+"""Says what the columns of a pasted table can hold in each table of the record."""
 
-import csv
-import re
-from dataclasses import dataclass, field, replace
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
 
-from console.document.editing.columns import Header, parse_header
-from registry.design.fields.specs import Spec, get_column_specs
+from console.document.editing.columns import list_combined_columns, normalize_label, parse_header
+from registry.design.fields.specs import Spec
+from registry.document import table_layouts
+from registry.document.nodes import Node
+from registry.formats.importers.documents.template import find_table_for_list
 from registry.formats.importers.documents.upright_tables import LISTS_OF_FIELDS
-from registry.formats.pasted import UnreadableText, rich_text
-
-MAX_ROWS_READ = 20_000
-MAX_ROWS_BEFORE_HEADER = 5
-"""The number of rows searched for a header row, since titles and dates may be above it."""
-
-
-@dataclass(frozen=True, slots=True)
-class PastedTable:
-    rows: list[list[str]]
-    header: Header | None = None
-    lines_above_header: list[str] = field(default_factory=list)
-    losses: list[str] = field(default_factory=list)
+from registry.formats.pasted import UnreadableText
+from registry.formats.pasted.cells import Row, count_filled
+from registry.formats.pasted.layout_headings import LAYOUT, POSITIONS
+from registry.formats.pasted.tables import Target
 
 
-def parse_table(spec: Spec, pasted: str) -> PastedTable:
-    """Separators other than tabs only count if they reveal a header row."""
-    if pasted.startswith(rich_text.MARK):
-        return _parse_html(spec, pasted)
-    separators = "\t" if "\t" in pasted else "\t|;,"
-    for separator in separators:
-        if table := _find_table_with_header(spec, split_cells(pasted, separator)):
-            return table
-    rows = split_cells(pasted)
-    is_single_column = all(len(cells) <= 1 for cells in rows)
-    return PastedTable(rows if is_single_column else _drop_empty_rows(rows))
+def describe_target(items: Node) -> Target:
+    labels = {spec.name: spec.label for spec in table_layouts.list_columns(items)}
+    if items.spec.name != "columns":
+        labels |= list_combined_columns(items.spec)
+        return Target(labels, partial(_recognize, items.spec), arrange=partial(_turn_upright_table, items.spec))
+    if items.parent and items.parent.stored.file_format in (None, "fixed_width"):
+        return LAYOUT
+    return replace(LAYOUT, labels=labels | {"remark": LAYOUT.labels["remark"]}, recognize=_recognize_without_positions)
 
 
-def _parse_html(spec: Spec, html: str) -> PastedTable:
-    """Under a header that means nothing here, cells would land in the wrong columns."""
-    rows, losses = rich_text.read_rows(html)
-    table = _find_table_with_header(spec, rows)
-    if table is None and rich_text.has_header_row(html):
-        labels = ", ".join(column.label for column in get_column_specs(spec.inner))
-        raise UnreadableText(f"The pasted columns don't match this table's: {labels}. Paste into a paragraph instead.")
-    return replace(table or PastedTable(_drop_empty_rows(rows)), losses=losses)
+def _recognize(spec: Spec, headings: Row, rows_below: Sequence[Row]) -> list[str]:
+    return [column.role for column in parse_header(spec, headings).columns]
 
 
-def _turn_upright_table(spec: Spec, rows: list[list[str]]) -> list[list[str]]:
-    """Make a header and one row of a table that has its labels in the first column. Return any other as it is."""
-    filled_rows = _drop_empty_rows(rows)
-    if not filled_rows or any(len(cells) < 2 for cells in filled_rows):
+def _recognize_without_positions(headings: Row, rows_below: Sequence[Row]) -> list[str]:
+    """In other formats than fixed width, a position only numbers the columns, and a size is a maximum."""
+    roles = []
+    for heading, role in zip(headings, LAYOUT.recognize(headings, rows_below), strict=True):
+        is_own_label = role in ("start", "length") and normalize_label(heading) == role
+        roles.append(role if is_own_label or role not in POSITIONS else "")
+    return roles
+
+
+def _are_headings(spec: Spec, cells: Row) -> bool:
+    roles = _recognize(spec, cells, ())
+    return len(set(roles) - {""}) >= 2 and 2 * count_filled(roles) >= count_filled(cells)
+
+
+def _turn_upright_table(spec: Spec, rows: Sequence[Row]) -> Sequence[Row]:
+    """Make headings and one row of a table that has its labels in the first column. Return any other as it is."""
+    labels = [cells[0] for cells in rows]
+    if len(rows[0]) < 2 or find_table_for_list(spec.name) in LISTS_OF_FIELDS:
         return rows
-    labels = [cells[0] for cells in filled_rows]
-    upright_header = parse_header(spec, labels)
-    if upright_header is None or upright_header.place in LISTS_OF_FIELDS or len(set(labels)) < 2:
+    if _are_headings(spec, rows[0]) or not _are_headings(spec, labels):
         return rows
-    if parse_header(spec, filled_rows[0]):
-        return rows
-    if len(set(labels)) < len(labels) or any(any(cells[2:]) for cells in filled_rows):
+    if len(set(labels)) < len(labels) or len(rows[0]) > 2:
         raise UnreadableText(
             "The pasted labels are in the first column. Paste them with the values of one row at a time."
         )
-    return [labels, [cells[1] for cells in filled_rows]]
-
-
-def _find_table_with_header(spec: Spec, rows: list[list[str]]) -> PastedTable | None:
-    rows = _turn_upright_table(spec, rows)
-    for index, header_cells in enumerate(rows[:MAX_ROWS_BEFORE_HEADER]):
-        header = parse_header(spec, header_cells)
-        if header is None:
-            continue
-        rows_below: list[list[str]] = []
-        for cells in _drop_empty_rows(rows[index + 1 :]):
-            rows_below.extend(map(list, header.split_row(cells)))
-        lines_above = [" ".join(filter(None, cells)) for cells in _drop_empty_rows(rows[:index])]
-        return PastedTable(rows_below, header, lines_above)
-    return None
-
-
-def _drop_empty_rows(rows: list[list[str]]) -> list[list[str]]:
-    return [cells for cells in rows if any(cells)]
-
-
-def split_cells(pasted: str, separator: str = "\t") -> list[list[str]]:
-    """Split copied spreadsheet text into cells, at tabs or another separator. Empty rows at the end are dropped."""
-    lines = pasted.replace("\r\n", "\n").replace("\r", "\n").rstrip("\n").split("\n")
-    if len(lines) > MAX_ROWS_READ:
-        return [[""]] * len(lines)
-    try:
-        # Cells that contain line breaks or tabs are quoted.
-        rows = list(csv.reader((f"{line}\n" for line in lines), delimiter=separator, strict=True))
-    except csv.Error:
-        rows = [line.split(separator) for line in lines]
-    rows = [[cell.strip() for cell in row] for row in rows]
-    if separator == "|":
-        # In a Markdown table, rows start and end with the separator, and a line of dashes follows the header.
-        rows = [row[1:-1] if len(row) > 2 and not row[0] and not row[-1] else row for row in rows]
-        rows = [row for row in rows if not all(re.fullmatch(":?-+:?", cell) for cell in row)]
-    while rows and not any(rows[-1]):
-        rows.pop()
-    return rows
+    return [labels, [cells[1] for cells in rows]]

@@ -29,11 +29,8 @@ class Column:
     label: str
     spec: Spec | None = None
     parser: CellParser | None = None
-
-    @property
-    def is_known(self) -> bool:
-        """Whether the column belongs to a field of the list."""
-        return self.spec is not None or self.parser is not None
+    role: str = ""
+    """The field's name, or the template's heading for several fields. It is empty if the list has no such column."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,18 +41,12 @@ class Header:
     words: tuple[str, ...]
     columns: tuple[Column, ...]
 
-    @property
-    def unknown(self) -> tuple[str, ...]:
-        """The columns that the list does not have."""
-        return tuple(column.label for column in self.columns if column.label and not column.is_known)
-
     def split_row(self, cells: Sequence[str]) -> list[tuple[str, ...]]:
         """Split a row into several if one of its cells contains several items."""
         return split_row(self.place, self.words, cells) if self.place else [tuple(cells)]
 
 
-def parse_header(spec: Spec, cells: Sequence[str]) -> Header | None:
-    """Return the columns named in a first row, or None if it is not a header row."""
+def parse_header(spec: Spec, cells: Sequence[str]) -> Header:
     place = find_table_for_list(spec.name) or ""
     words = tuple(to_template_columns(place, cells))
     specs_by_name = {field.name: field for field in get_column_specs(spec.inner)}
@@ -72,9 +63,18 @@ def parse_header(spec: Spec, cells: Sequence[str]) -> Header | None:
         parser = readers.get(word)
         if column_spec is None and isinstance(parser, FieldParser):
             column_spec = specs_by_name[parser.field]
-        columns.append(Column(cell, column_spec, parser or by_field.get(column_spec.name if column_spec else "")))
-    hits = sum(column.is_known for column in columns)
-    return Header(place, words, tuple(columns)) if hits >= 2 and hits * 2 >= sum(bool(cell) for cell in cells) else None
+        if column_spec:
+            columns.append(Column(cell, column_spec, parser or by_field.get(column_spec.name), column_spec.name))
+        else:
+            columns.append(Column(cell, None, parser, word if parser else ""))
+    return Header(place, words, tuple(columns))
+
+
+def list_combined_columns(spec: Spec) -> dict[str, str]:
+    """Return the labels of the template's columns that fill several fields, such as `> 5% for 5m`, by role."""
+    place = find_table_for_list(spec.name)
+    columns = parse_header(spec, list(TABLES[place][1]) if place else []).columns
+    return {column.role: f"{column.role.capitalize()}, in one cell" for column in columns if column.spec is None}
 
 
 def parse_cell(column: Column, cell: str, field_specs: Sequence[Spec]) -> dict[str, str]:

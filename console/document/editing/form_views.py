@@ -3,6 +3,7 @@
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect
+from django.template.loader import render_to_string
 from django.views.decorators.http import require_POST
 from pydantic import ValidationError
 
@@ -43,6 +44,9 @@ def save_block(request: PageRequest, slug: str) -> HttpResponse:
         return _refuse_incomplete(view)
     block_place, edit = posted
     view, outcome = apply_edit(view, edit)
+    if question := outcome.question:
+        # Only the paste waits for the answer. What was typed beside it is saved.
+        view, outcome = apply_edit(view, edit.model_copy(update={"verb": "save", "key": f"{edit.key}-typed"}))
     is_complete = not outcome.unsaved and not outcome.refusal
     if is_complete and (edit.verb in ("done", "explain", *WORDS) or view.root.find_by_id(block_place) is None):
         return _go_back(view, block_place, outcome)
@@ -52,6 +56,9 @@ def save_block(request: PageRequest, slug: str) -> HttpResponse:
     stray_texts = outcome.unsaved
     if view.form:
         view.form.show_outcome(outcome)
+        if question:
+            view.form.paste, view.form.focus = edit, None
+            view.form.question_html = render_to_string("components/pasted_columns.html", {"question": question})
         stray_texts = [unsaved for unsaved in outcome.unsaved if unsaved not in view.form.unsaved.values()]
     view.stray_texts = [(unsaved.message, unsaved.text) for unsaved in stray_texts]
     if outcome.refusal:

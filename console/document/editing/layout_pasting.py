@@ -4,37 +4,26 @@ from collections import defaultdict
 from itertools import chain
 from typing import Any
 
-from console.document.editing.clipboard import split_cells
-from console.document.editing.pasting import MAX_REPORTED, Start, list_some
+from console.document.editing.pasting import MAX_REPORTED, Start, describe_lacking, is_over_cells, list_some
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import InvalidRecord
 from registry.document.inputs import typed_values
 from registry.document.nodes import Node
-from registry.formats.pasted import UnreadableText, rich_text
-from registry.formats.pasted.layouts import PastedLayout, parse_layout
+from registry.formats.pasted import UnreadableText
+from registry.formats.pasted.layout_headings import LAYOUT, POSITIONS
+from registry.formats.pasted.layouts import parse_layout
+from registry.formats.pasted.tables import Table
 
 Plain = dict[str, Any]
 
 
-def read_layout(items: Node, text: str) -> PastedLayout | None:
-    """In other formats than fixed width, a position only numbers the columns, and a length is a maximum."""
-    if items.spec.name != "columns" or not items.parent or items.parent.stored.file_format not in (None, "fixed_width"):
-        return None
-    if text.startswith(rich_text.MARK):
-        rows, losses = rich_text.read_rows(text)
-        layout = parse_layout(rows)
-        if layout:
-            layout.remarks += losses
-        return layout
-    for separator in "\t" if "\t" in text else "|;,":
-        if layout := parse_layout(split_cells(text.removeprefix("\ufeff"), separator)):
-            return layout
-    return None
+def is_layout(start: Start, table: Table) -> bool:
+    return table.target is LAYOUT and not POSITIONS.isdisjoint(table.roles) and not is_over_cells(start, table)
 
 
-def paste_layout(start: Start, layout: PastedLayout) -> list[str]:
+def paste_layout(start: Start, table: Table) -> list[str]:
     """Return remarks for the author. Fields without a record type get that of the row that they are pasted into."""
-    items = start.items
+    items, layout = start.items, parse_layout(table)
     if not layout.fields:
         raise UnreadableText("No row below its headings has a start or a length.")
     _require_room(items, len(layout.fields))
@@ -47,24 +36,34 @@ def paste_layout(start: Start, layout: PastedLayout) -> list[str]:
         record_type = plain.get("record_type") or own_type
         fields_by_type[record_type].append(plain | {"record_type": record_type})
     old_rows = {row.identity: row for row in items}
+    pasted_rows: set[Node] = set()
     is_named = all(plain.get("record_type") for plain in layout.fields)
     for record_type, fields in fields_by_type.items():
         if not is_named:
             _require_same_record(rows_by_type[record_type], fields)
-        rows_by_type[record_type] = _merge(items, rows_by_type[record_type], fields)
+        rows_by_type[record_type], written_rows = _merge(items, rows_by_type[record_type], fields)
+        pasted_rows.update(written_rows)
     rows = list(chain.from_iterable(rows_by_type.values()))
     _require_room(items, len(rows))
     items.set_rows(rows)
     remarks = [f"Pasted {format_count(len(layout.fields), 'field')}.", *layout.remarks[:MAX_REPORTED]]
     if len(layout.remarks) > MAX_REPORTED:
         remarks.append(f"And {len(layout.remarks) - MAX_REPORTED:,} more, so check the other rows too.")
+    is_new_version = any(row.identity in old_rows for row in pasted_rows)
+    lacking_rows = [row for row in rows if row not in pasted_rows]
+    lacking_types = [name for name in rows_by_type if name not in fields_by_type]
+    remarks += describe_lacking([row for row in lacking_rows if row["record_type"].stored in fields_by_type])
+    if is_new_version and lacking_types:
+        remarks.append(
+            f"Record types that stay as they were: {list_some([name or 'unnamed' for name in lacking_types])}."
+        )
     for row in rows:
         old_rows.pop(row.identity, None)
     if replaced_names := [row["name"].stored for row in old_rows.values() if row["name"].stored]:
         remarks.append(f"Removed, because other fields now have their positions: {list_some(replaced_names)}.")
     if layout.skipped_rows:
-        remarks.append(f"Not pasted, because they have no position: {list_some(layout.skipped_rows)}.")
-    return remarks
+        remarks.append(f"Not pasted, because they are not fields: {list_some(layout.skipped_rows)}.")
+    return remarks + table.losses
 
 
 def _require_room(items: Node, row_count: int) -> None:
@@ -94,11 +93,11 @@ def _require_same_record(rows: list[Node], fields: list[Plain]) -> None:
         )
 
 
-def _merge(items: Node, rows: list[Node], fields: list[Plain]) -> list[Node]:
-    """A field of the same name keeps its row, with its comments and the cells that weren't pasted."""
+def _merge(items: Node, rows: list[Node], fields: list[Plain]) -> tuple[list[Node], list[Node]]:
+    """Return all rows, and the pasted ones. A field of the same name keeps its row, its comments and other cells."""
     rows_by_name = defaultdict(list)
     positions = _span(fields)
-    merged_rows = []
+    merged_rows, written_rows = [], []
     for row in rows:
         if row.stored.is_filler and row["start"].stored and positions.start > 1 and not _is_covered(row, positions):
             merged_rows.append(row)
@@ -112,9 +111,9 @@ def _merge(items: Node, rows: list[Node], fields: list[Plain]) -> list[Node]:
                 typed_values.fill(row[name], cell)
         except InvalidRecord as error:
             raise UnreadableText(f"{plain['name'][:80]}: {typed_values.describe_error(error)}") from None
-        merged_rows.append(row)
+        written_rows.append(row)
     for row in chain.from_iterable(rows_by_name.values()):
         has_content = any(cell.is_stated for cell in row if cell.spec.name != "record_type")
         if has_content and not _is_covered(row, positions):
             merged_rows.append(row)
-    return sorted(merged_rows, key=lambda row: row["start"].stored or positions.stop)
+    return sorted(written_rows + merged_rows, key=lambda row: row["start"].stored or positions.stop), written_rows

@@ -2,10 +2,10 @@
 
 import itertools
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
-from console.document.editing.clipboard import PastedTable, parse_table
+from console.document.editing.clipboard import describe_target
 from console.document.editing.columns import Column, normalize_label, parse_cell, parse_header
 from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec, get_column_specs
@@ -17,6 +17,10 @@ from registry.document.inputs import typed_values
 from registry.document.nodes import NEW_ROW, Node
 from registry.document.pickers import Names
 from registry.formats.importers.documents.phrases import find_choice
+from registry.formats.pasted import UnreadableText
+from registry.formats.pasted.layout_headings import LAYOUT
+from registry.formats.pasted.layouts import join_description
+from registry.formats.pasted.tables import SKIP, Table, read_table
 from registry.services.catalog_names import MODELS
 
 _ADDED_WORDS = {"escalate": "escalate", "retry_with_backoff": "back"}
@@ -41,7 +45,18 @@ class Start:
 
     items: Node
     row: int
-    column: int
+    column: int | None
+
+    @property
+    def is_in_filled_row(self) -> bool:
+        return self.row < len(self.items.children) and self.items.children[self.row].is_stated
+
+
+@dataclass(frozen=True, slots=True)
+class PastedRows:
+    columns: Sequence[Column]
+    rows: Sequence[Sequence[str]]
+    has_headings: bool
 
 
 def find_start(root: Node, place: str) -> Start | None:
@@ -50,7 +65,7 @@ def find_start(root: Node, place: str) -> Start | None:
     if items is None:
         return None
     if place == items.id:
-        return Start(items, len(items.children), 0)
+        return Start(items, len(items.children), None)
     identity, _, name = place.removeprefix(f"{items.id}.").partition(".")
     identities = [*(row.identity for row in items), NEW_ROW]
     names = [column.name for column in table_layouts.list_columns(items)]
@@ -59,56 +74,106 @@ def find_start(root: Node, place: str) -> Start | None:
     return Start(items, identities.index(identity), names.index(name))
 
 
-def paste(start: Start, text: str, names: Names) -> tuple[list[Node], list[str]]:
+def read_clipboard(start: Start, text: str, answers: Mapping[str, str]) -> Table:
+    """Raises UnclearTable. A single column needs no heading, because the cell that it is pasted into names it."""
+    table = read_table(text, describe_target(start.items), answers)
+    if start.column is not None and not table.answers and not table.heading_number:
+        roles = _list_roles_from(start.items, start.column)
+        if len(table.roles) == 1 and not _has_unsplit_positions(table, roles[0]):
+            table.roles, table.heading_number = roles[:1], 0
+            return table
+        if start.is_in_filled_row and table.target is not LAYOUT:
+            table.roles = (roles + [""] * len(table.roles))[: len(table.roles)]
+    table.require_roles()
+    if start.items.spec.name == "columns" and "name" not in table.roles and not is_over_cells(start, table):
+        raise table.ask("Choose the column with the names of the fields.")
+    return table
+
+
+def is_over_cells(start: Start, table: Table) -> bool:
+    """Whether the rows belong where they were pasted, since neither headings nor names say otherwise."""
+    unnamed_roles = {*start.items.spec.inner.model_fields, SKIP} - {"name"}
+    return start.column is not None and not table.heading_number and unnamed_roles.issuperset(table.roles)
+
+
+def _has_unsplit_positions(table: Table, role: str) -> bool:
+    """A table that was copied from a PDF has only single spaces between its cells."""
+    if table.target is not LAYOUT or role not in ("name", "record_type"):
+        return False
+    return any(len(re.findall(r"\b\d+\b", cell)) > 1 for [cell] in table.rows)
+
+
+def _list_roles_from(items: Node, column: int) -> list[str]:
+    """Return the columns from this one on: first those that the table shows, then the others."""
+    first, *others = table_layouts.list_columns(items)[column:]
+    others.sort(key=lambda spec: not table_layouts.is_in_use(items, spec))
+    return [spec.name for spec in (first, *others)]
+
+
+def _read_rows(spec: Spec, table: Table) -> PastedRows:
+    # A known heading can say more than its role: under "Retry?", yes is an action.
+    known_columns = parse_header(spec, table.headings).columns
+    headings = []
+    for column, role in zip(known_columns, table.roles, strict=True):
+        own_heading = "" if role in (SKIP, "remark") else role
+        headings.append(column.label if column.role == role else own_heading)
+    rows = [row for row in table.body if row != table.headings or not table.heading_number]
+    if "remark" in table.roles:
+        headings.append("description")
+        rows = [[*row, join_description(table.headings, table.roles, row)] for row in rows]
+    header = parse_header(spec, headings)
+    if not table.heading_number:
+        return PastedRows(header.columns, rows, has_headings=False)
+    split_rows = itertools.chain.from_iterable(map(header.split_row, filter(any, rows)))
+    return PastedRows(header.columns, list(split_rows), has_headings=True)
+
+
+def paste(start: Start, pasted: Table, names: Names) -> tuple[list[Node], list[str]]:
     """Change the table completely or not at all. Return the pasted rows, and remarks for the author."""
     items = start.items
-    table = parse_table(items.spec, text)
-    if table.header is None and start.column == 0 and (headings := items.find_block().block.guess_header(table.rows)):
-        table = replace(table, header=parse_header(items.spec, headings))
+    table = _read_rows(items.spec, pasted)
     if not table.rows:
-        return [], ["The clipboard is empty."]
+        raise UnreadableText("No row below its headings has a value.")
     row_indexes = _choose_rows(start, table)
     if max(row_indexes) >= items.spec.max_items:
         return [], [
             f"Nothing was pasted: {len(table.rows):,} rows exceed the limit of {items.spec.max_items} per list."
         ]
-    columns = table.header.columns if table.header else _list_columns(start)
     replaced_count = sum(index < len(items.children) for index in row_indexes)
     remarks: list[str] = []
     for index, cells in zip(row_indexes, table.rows, strict=True):
         if index == len(items.children):
             items.children.append(items.build_row())
         if any(cells):
-            remarks += _write_row(items.children[index], columns, cells, names)
+            remarks += _write_row(items.children[index], table.columns, cells, names)
     summary = f"Pasted {format_count(len(table.rows), 'row')}"
     summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
     rows = [items.children[index] for index in row_indexes]
     if len(remarks) > MAX_REPORTED:
         remarks[MAX_REPORTED:] = [f"And {len(remarks) - MAX_REPORTED:,} more, so check the other rows too."]
-    return rows, [summary, *remarks, *_describe_omissions(table, columns)]
+    if pasted.lines_above:
+        remarks.append(f"Not pasted, because they are above the header row: {list_some(pasted.lines_above)}.")
+    if items.spec.name == "columns" and "name" in pasted.roles and len(pasted.roles) > 1:
+        remarks += describe_lacking([row for row in items if row not in rows])
+    return rows, [summary, *remarks, *pasted.losses]
 
 
-def _list_columns(start: Start) -> list[Column]:
-    """Return the columns from the starting cell on: first those that the table shows, then the others."""
-    specs = table_layouts.list_columns(start.items)
-    header = parse_header(start.items.spec, [spec.name for spec in specs])
-    assert header is not None
-    columns = {spec.name: column for spec, column in zip(specs, header.columns, strict=True)}
-    first, *others = specs[start.column :]
-    others.sort(key=lambda spec: not table_layouts.is_in_use(start.items, spec))
-    return [columns[spec.name] for spec in (first, *others)]
+def describe_lacking(fields: Sequence[Node]) -> list[str]:
+    """A paste may be a part of the layout or its new version, so only the author can delete what it lacks."""
+    names = [row.stored.item_key for row in fields if row.stored.item_key]
+    return [f"Kept, although the paste lacks them: {list_some(names)}."] if names else []
 
 
-def _choose_rows(start: Start, table: PastedTable) -> list[int]:
+def _choose_rows(start: Start, table: PastedRows) -> list[int]:
     """Return the index in the list for each pasted row.
 
     Without a header row, these are consecutive. With one, each pasted row replaces the row with the same name. Rows
     with a new name or without a name are added, so that they never overwrite others.
     """
     items, key = start.items, start.items.spec.inner.KEY
-    if table.header is None or key is None:
+    if not table.has_headings or key is None:
         return list(range(start.row, start.row + len(table.rows)))
-    columns = table.header.columns
+    columns = table.columns
     key_index = next((index for index, column in enumerate(columns) if column.spec and column.spec.name == key), None)
     unnamed = [index for index, row in enumerate(items) if index >= start.row and not row[key].is_stated]
     if key_index is None:
@@ -122,10 +187,9 @@ def _choose_rows(start: Start, table: PastedTable) -> list[int]:
     return [indexes_by_name.pop(name) if name in indexes_by_name else next(free_indexes) for name in pasted_names]
 
 
-def _add_error_codes(errors: Node, table: PastedTable, statuses: list[str]) -> tuple[list[str], list[str]]:
+def _add_error_codes(errors: Node, table: PastedRows, statuses: list[str]) -> tuple[list[str], list[str]]:
     """Return the names of the present and of the pasted rows. Those that share their status go by their code too."""
-    assert table.header
-    fields = [column.spec and column.spec.name for column in table.header.columns]
+    fields = [column.spec and column.spec.name for column in table.columns]
     pasted = []
     for status, cells in zip(statuses, table.rows, strict=True):
         pasted.append(ErrorRow.model_construct(status=status, code=dict(zip(fields, cells, strict=False)).get("code")))
@@ -148,7 +212,7 @@ def _write_row(row: Node, columns: Sequence[Column], cells: Sequence[str], names
     unread_cells = []
     for column, cell in zip(columns, cells, strict=False):
         texts = _convert_cell(row, column, cell)
-        if cell and column.is_known and not texts:
+        if cell and column.role and not texts:
             texts = {column.spec.name: "" if has_notes else cell} if column.spec else {}
             unread_cells.append(cell)
             outcome = " It is kept under Notes." if has_notes else ""
@@ -177,17 +241,6 @@ def _convert_cell(row: Node, column: Column, cell: str) -> dict[str, str]:
     if parsed_texts and column.spec.kind not in ("choice", "yesno") and column.spec.suggestions not in MODELS:
         return parsed_texts
     return {column.spec.name: control_text}
-
-
-def _describe_omissions(table: PastedTable, columns: Sequence[Column]) -> Iterator[str]:
-    yield from table.losses
-    if table.lines_above_header:
-        yield f"Not pasted, because they are above the header row: {list_some(table.lines_above_header)}."
-    if table.header and table.header.unknown:
-        yield f"Not pasted, because the table has no such column: {list_some(table.header.unknown)}."
-    surplus_cells = list(filter(None, itertools.chain.from_iterable(cells[len(columns) :] for cells in table.rows)))
-    if surplus_cells:
-        yield f"Not pasted, because the table has no column left: {list_some(surplus_cells)}."
 
 
 def list_some(texts: Sequence[str]) -> str:

@@ -1,6 +1,7 @@
 """The requests of the document's script."""
 
 from django.http import Http404, HttpResponse, JsonResponse
+from django.template.loader import render_to_string
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 from pydantic import BaseModel, Field, ValidationError
@@ -33,7 +34,10 @@ def receive_edits(request: PageRequest, slug: str) -> HttpResponse:
     outcomes = []
     for edit in batch.edits:
         view, outcome = apply_edit(view, edit)
-        outcomes.append(outcome.model_dump())
+        outcomes.append(outcome.model_dump(exclude={"question"}))
+        if outcome.question:
+            dialog = render_to_string("console/document/paste_dialog.html", {"question": outcome.question})
+            outcomes[-1]["dialog"] = dialog
         if outcome.opens:
             view.unfolded = [*view.unfolded, outcome.focus]
     return JsonResponse({"outcomes": outcomes, **redraw(view, batch.page)})

@@ -1,7 +1,6 @@
 """The key metrics, with the conditions of their alerts."""
 
 import re
-from collections.abc import Sequence
 from decimal import Decimal
 from fractions import Fraction
 
@@ -18,12 +17,6 @@ _NUMBER_WITH_UNIT = re.compile(r"(?P<number>[\d.,' ]{0,40}\d)\s*(?P<unit>%|[^\W\
 
 class MetricsBlock(Block):
     question_template = "document/blocks/further_metrics.html"
-
-    def guess_header(self, rows: Sequence[Sequence[str]]) -> tuple[str, ...]:
-        """The template has `> 5% for 5m` in one cell, for which the document has four."""
-        if any(re.search(r"\d", "".join(cells[2:3])) for cells in rows):
-            return ("Metric", "Type", "Alert Condition", "Severity")
-        return ()
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         for row in node:

@@ -4,6 +4,8 @@ from typing import Annotated, Literal
 
 from pydantic import BaseModel, Field
 
+from registry.formats.pasted.tables import Question
+
 PlaceId = Annotated[str, Field(pattern=r"^[A-Za-z0-9_.~-]*$", max_length=500)]
 Key = Annotated[str, Field(pattern=r"^[A-Za-z0-9-]*$", max_length=40)]
 Reason = Literal["unreadable", "new_name", "clash", "gone", "refused"]
@@ -39,6 +41,8 @@ class Edit(BaseModel):
     place: PlaceId = ""
     text: str = ""
     """What the button takes, such as pasted cells."""
+    answers: dict[str, str] = {}
+    """What the person has said about the pasted columns."""
     seen_edits: int = Field(default=0, ge=0, lt=2**31)
     """How many edits of the draft the page showed when the button was pressed."""
 
@@ -49,6 +53,7 @@ class Outcome(BaseModel):
     unsaved: list[UnsavedText] = []
     refusal: str = ""
     """Why the button did nothing."""
+    question: Question | None = None
     remarks: list[str] = []
     focus: str = ""
     """The place at which the author goes on."""

@@ -2,13 +2,20 @@
 
 import re
 import unicodedata
-from collections.abc import Collection
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+
+from registry.design.record.findings import InvalidRecord
+
+from . import UnreadableText
+from .cells import Row, count_filled
+from .tables import Question, Table, Target, read_table
 
 _PIECE = re.compile(r'"[^"]*"|<[^<>]*>|[;,\t]|[^\s;,<>"]+|\S')
 _HEADER_NAME = re.compile(r"^\s*(?:to|cc|bcc|from|an|von):", re.IGNORECASE)
 _COLUMN_NAME = re.compile(r"\b(?:e-?)?mail(?!\.)", re.IGNORECASE)
-_MISTYPED_ADDRESS = re.compile(r"\S+\.[a-z]{2,}")
+_BARE_ADDRESS = re.compile(r"[^\s@<>,;]+@[^\s@<>,;]+")
+_LABELS = {"email": "E-mail address", "name": "Full name", "first": "First name", "last": "Last name", "team": "Teams"}
 _SEPARATORS = (";", ",", "\t")
 
 
@@ -25,6 +32,8 @@ class PastedAddresses:
     """In lower case. An address is whatever has an @, so the caller validates it."""
     stray_texts: list[str] = field(default_factory=list)
     """What belongs to no address."""
+    question: Question | None = None
+    """The columns that the person has assigned."""
 
     def add(self, email: str, name: str, teams: tuple[str, ...] = ()) -> None:
         earlier = self.by_email.get(email, Addressee(email))
@@ -32,38 +41,66 @@ class PastedAddresses:
         self.by_email[email] = Addressee(email, earlier.name or _clean_name(name), all_teams)
 
 
-def parse(text: str, team_names: Collection[str] = ()) -> PastedAddresses:
-    """`team_names`, in lower case, tell a row's team from its name."""
-    pasted = PastedAddresses()
+def parse(text: str, answers: Mapping[str, str]) -> PastedAddresses:
+    """Raises UnclearTable."""
     visible_text = "".join(character for character in text if unicodedata.category(character) != "Cf")
+    if table := _find_table(visible_text, answers):
+        return _read_rows(table)
+    pasted = PastedAddresses()
     lines = visible_text.strip().splitlines()
     if len(lines) > 1 and "@" not in lines[0] and _COLUMN_NAME.search(lines[0]):
         del lines[0]
     for line in lines:
-        pieces = _PIECE.findall(_HEADER_NAME.sub("", line))
-        has_one_address = sum("@" in piece for piece in pieces) == 1
-        if has_one_address and ("\t" in line or "<" not in line):
-            _read_row(pieces, team_names, pasted)
-        else:
-            _read_list(pieces, pasted)
+        _read_list(_PIECE.findall(_HEADER_NAME.sub("", line)), pasted)
     return pasted
 
 
-def _read_row(pieces: list[str], team_names: Collection[str], pasted: PastedAddresses) -> None:
-    """The name stands before the address, or in the first cell after it. Further cells are teams."""
-    separator = next((mark for mark in ("\t", ";") if mark in pieces), ",")
-    position = next(index for index, piece in enumerate(pieces) if "@" in piece)
-    leading_cells = _split_cells(pieces[:position], separator)
-    name_parts: list[str] = []
-    teams = []
-    for cell in [*leading_cells, *_split_cells(pieces[position + 1 :], separator)]:
-        if _MISTYPED_ADDRESS.fullmatch(cell) and cell.lower() not in team_names:
-            pasted.stray_texts.append(cell)
-        elif cell.lower() in team_names or (name_parts and cell not in leading_cells):
-            teams.append(cell)
-        else:
-            name_parts.append(cell)
-    pasted.add(_clean_address(pieces[position]), " ".join(name_parts), tuple(teams))
+def _recognize(headings: Row, rows_below: Sequence[Row]) -> list[str]:
+    roles = {_normalize(label): role for role, label in _LABELS.items()} | {role: role for role in _LABELS}
+    return [roles.get(_normalize(heading), "") for heading in headings]
+
+
+def _normalize(heading: str) -> str:
+    return re.sub(r"[\W_]", "", heading.lower())
+
+
+def _find_table(text: str, answers: Mapping[str, str]) -> Table | None:
+    """A list has separators too. A table has headings, or a column of addresses beside other cells."""
+    try:
+        table = read_table(text, Target(_LABELS, _recognize, ("team",)), answers)
+    except (UnreadableText, InvalidRecord):
+        return None
+    if len(table.roles) == 1:
+        return None
+    if table.answers or table.heading_number:
+        return table
+    rows = [row for row in table.rows if "@" in "".join(row)]
+    address_count = sum("".join(row).count("@") for row in rows)
+    has_address_column = any(all(map(_BARE_ADDRESS.fullmatch, column)) for column in zip(*rows, strict=True))
+    has_other_cells = sum(map(count_filled, rows)) > address_count
+    return table if has_address_column and has_other_cells and (len(rows) > 1 or address_count == 1) else None
+
+
+def _read_rows(table: Table) -> PastedAddresses:
+    table.other_separators = []
+    table.require_roles()
+    if "email" not in table.roles:
+        raise table.ask("Choose the column with the e-mail addresses.")
+    pasted = PastedAddresses(question=table.build_question() if table.answers else None)
+    pasted.stray_texts += [line for line in table.lines_above if "@" in line]
+    for row in table.body:
+        cells = dict(zip(table.roles, row, strict=True))
+        name_parts = [cells.get("first", ""), cells.get("last", "")]
+        if cells.get("name") and not all(name_parts):
+            # Beside a column of first names, Name may hold only the last name.
+            first, last = (part if part not in cells["name"].replace(",", " ").split() else "" for part in name_parts)
+            name_parts = [first, cells["name"], last]
+        teams = tuple(cell for role, cell in zip(table.roles, row, strict=True) if role == "team" and cell)
+        if cells["email"].count("@") == 1:
+            pasted.add(_clean_address(cells["email"].rpartition("<")[2]), " ".join(name_parts), teams)
+        elif row != table.headings:
+            pasted.stray_texts.append(" ".join(filter(None, row)))
+    return pasted
 
 
 def _read_list(pieces: list[str], pasted: PastedAddresses) -> None:
@@ -83,16 +120,6 @@ def _read_list(pieces: list[str], pasted: PastedAddresses) -> None:
             words = []
         elif words or piece not in _SEPARATORS:
             words.append(piece)
-
-
-def _split_cells(pieces: list[str], separator: str) -> list[str]:
-    cells: list[list[str]] = [[]]
-    for piece in pieces:
-        if piece == separator:
-            cells.append([])
-        else:
-            cells[-1].append(piece)
-    return list(filter(None, map(_join, cells)))
 
 
 def _join(words: list[str]) -> str:

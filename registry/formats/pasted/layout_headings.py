@@ -5,10 +5,27 @@ import unicodedata
 from collections.abc import Sequence
 from itertools import zip_longest
 
+from .cells import Row
+from .tables import SKIP, Target
+
+LABELS = {
+    "name": "Name",
+    "start": "Start or range",
+    "end": "End",
+    "length": "Length",
+    "type": "Type",
+    "required": "Required",
+    "description": "Description",
+    "remark": "Description, with heading",
+    "record_type": "Record type",
+    "filler": "Filler",
+    "offset": "Start, counted from 0",
+    "next_start": "End, not included",
+}
+POSITIONS = frozenset(("start", "offset", "end", "next_start", "length"))
 HEADINGS = {
     "record_type": "recordtype record recordname rectype targetrecord linetype segment",
-    "name": "name columnname dataelementname elementname dataname title target "
-    "field dataelement element column item description",
+    "name": "name columnname dataelementname elementname dataname title target field dataelement element column item",
     "start": "start starting from begin beginning beg first fromto startend "
     "position pos location loc offset columns cols",
     "end": "end ending to thru through stop last",
@@ -17,11 +34,10 @@ HEADINGS = {
     "required": "required mandatory usage req mo moc mro requirement inclusionrequirement",
     "description": "description",
     "filler": "filler",
-    "number": "no nr number seq field item",
+    SKIP: "no nr number seq field item",
 }
-"""What specifications call each column, the clearest name first."""
+"""What specifications call each column. The person assigns any other, so this list needn't grow."""
 _QUALIFIERS = ("field", "position", "pos", "column", "col", "byte", "character", "char")
-Row = Sequence[str]
 
 
 def _normalize(heading: str) -> str:
@@ -36,26 +52,24 @@ def _normalize(heading: str) -> str:
     return text
 
 
-def assign_columns(headings: Row, rows_below: Sequence[Row]) -> dict[str, int]:
-    """Return the index of each known column, or nothing if these aren't the headings of a layout."""
-    if any(re.fullmatch(r"[\d\s-]+", heading) for heading in headings):
-        return {}
-    indexes = {}
-    for index, heading in reversed(list(enumerate(headings))):
-        indexes[_normalize(heading)] = index
-    columns = {}
-    for role, words in HEADINGS.items():
-        for word in words.split():
-            if word in indexes and not (role == "name" and _holds_numbers(indexes[word], rows_below)):
-                columns[role] = indexes.pop(word)
-                break
-    return columns if "name" in columns and columns.keys() & {"start", "length"} else {}
+def recognize(headings: Row, rows_below: Sequence[Row]) -> list[str]:
+    words = list(map(_normalize, headings))
+    roles = []
+    for index, word in enumerate(words):
+        unfit_role = "name" if _holds_numbers(index, rows_below) else SKIP
+        fitting_roles = [role for role, known in HEADINGS.items() if word in known.split() and role != unfit_role]
+        roles.append(fitting_roles[-1] if fitting_roles else "")
+    if roles.count(SKIP) > 1:
+        roles = ["" if role == SKIP else role for role in roles]
+    if "name" not in roles and "description" in roles and all(roles) and POSITIONS.intersection(roles):
+        roles[roles.index("description")] = "name"
+    return roles
 
 
 def _holds_numbers(index: int, rows: Sequence[Row]) -> bool:
     """Under Field, many specifications only number their fields."""
     cells = [row[index] for row in rows if index < len(row) and row[index]]
-    return 2 * sum(cell.isdigit() for cell in cells) > len(cells)
+    return 2 * sum(cell[0].isdigit() for cell in cells) > len(cells)
 
 
 def join_split_headings(rows: Sequence[Row]) -> list[Row]:
@@ -63,8 +77,17 @@ def join_split_headings(rows: Sequence[Row]) -> list[Row]:
     joined_rows: list[Row] = []
     for row in rows:
         words = [_normalize(cell) for cell in row if cell] if sum(map(bool, row)) == 2 else []
-        if joined_rows and words and words[0] in HEADINGS["start"].split() and words[1] in HEADINGS["end"].split():
+        is_below_headings = bool(joined_rows) and sum(map(bool, joined_rows[-1])) > 1
+        if (
+            is_below_headings
+            and words
+            and words[0] in HEADINGS["start"].split()
+            and words[1] in HEADINGS["end"].split()
+        ):
             joined_rows[-1] = [lower or upper for upper, lower in zip_longest(joined_rows[-1], row, fillvalue="")]
         else:
             joined_rows.append(row)
     return joined_rows
+
+
+LAYOUT = Target(LABELS, recognize, ("remark",), join_split_headings)

@@ -52,11 +52,6 @@ def read_rows(html: str) -> tuple[list[list[str]], list[str]]:
     return rows, prose.remarks
 
 
-def has_header_row(html: str) -> bool:
-    first_row = BeautifulSoup(html, "lxml", huge_tree=True).tr
-    return first_row is not None and first_row.td is None
-
-
 def _to_plain_text(cell: str) -> str:
     html = _INLINE_MARKDOWN.renderInline(cell.replace("\\|", "|")).replace("<br>", "\n")
     return BeautifulSoup(f"<p>{html}</p>", "lxml").get_text().strip()

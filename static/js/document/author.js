@@ -3,5 +3,6 @@
 import "./prose-toolbar.js";
 import "./writing.js";
 import "./keys.js";
+import "./paste-dialog.js";
 import "./submit-dialog.js";
 import "./value-menu.js";

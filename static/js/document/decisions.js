@@ -75,6 +75,8 @@ export const decisions = {
       line.append(offer("Save it as text", () => this.resend(edit, { typed })));
     } else if (reason === "gone") {
       line.append(offer("Bring it back, with my text", () => this.resend(edit, { verb: "revive", place })));
+    } else if (reason === "columns") {
+      line.append(offer("Assign the columns", () => this.resend(edit, { wantsDialog: true })));
     } else if (reason !== "unreadable") {
       line.append(offer("Try again", () => this.resend(edit, { seen_edits: documentPage.seenEdits })));
     }
@@ -127,8 +129,8 @@ export const decisions = {
     document.dispatchEvent(new Event("document:decided"));
   },
 
-  resend({ typed, verb, place, text, label, turn, seen_edits }, changes) {
-    editQueue.add({ typed, verb, place, text, label, turn, seen_edits, ...changes });
+  resend({ typed, verb, place, text, answers, label, turn, seen_edits }, changes) {
+    editQueue.add({ typed, verb, place, text, answers, label, turn, seen_edits, ...changes });
   },
 
   // Release 0.5.0 kept whole forms, by position. Their text can only be copied.

@@ -77,8 +77,8 @@ export const syncing = {
     const batch = editQueue.takeBatch(this.trouble?.state === "error" ? 1 : undefined);
     const { wishes } = this;
     this.wishes = new Set();
-    const edits = batch.map(({ key, window, turn, typed, verb, place, text, seen_edits }) => {
-      return { key, window, turn, verb, place, text, seen_edits, texts: typed ? [typed] : [] };
+    const edits = batch.map(({ key, window, turn, typed, verb, place, text, answers, seen_edits }) => {
+      return { key, window, turn, verb, place, text, answers, seen_edits, texts: typed ? [typed] : [] };
     });
     const url = `${documentPage.root.dataset.url}edits/${documentPage.url.search}`;
     const reply = await connection.request(url, { edits, page: this.describePage(wishes) });
@@ -135,14 +135,14 @@ export const syncing = {
     else editQueue.setProblem(edit, problem);
   },
 
-  settle(edit, { saved, unsaved, refusal, focus }) {
+  settle(edit, { saved, unsaved, refusal, focus, dialog }) {
     if (edit.typed && unsaved.length) {
       const [{ reason, message, theirs }] = unsaved;
       this.hold(edit, { reason, message, theirs });
       return;
     }
     if (refusal) {
-      this.hold(edit, { reason: "refused", message: refusal });
+      this.hold(edit, { reason: dialog ? "columns" : "refused", message: refusal });
       return;
     }
     editQueue.remove(edit);

@@ -25,7 +25,7 @@ def describe(email):
 
 
 def test_each_person_gets_their_own_teams_and_one_mail(ada, catalog):
-    pasted = "Novak, Nina <Nina@example.com>; nina@EXAMPLE.com; ada@example.org\nTom Tan\ttom@example.com\tPayments"
+    pasted = "Novak, Nina <Nina@example.com>; nina@EXAMPLE.com; ada@example.org\nTom Tan <tom@example.com>"
     nina = {"teams": "checkout, Data lab", "is_lead": "on", "announced_teams": "Data lab"}
 
     page = invite(sign_in(ada), pasted, nina, {"role": "approvers"}, roles="architects")
@@ -34,7 +34,7 @@ def test_each_person_gets_their_own_teams_and_one_mail(ada, catalog):
     led = ["checkout", "data-lab"]
     assert describe("nina@example.com") == ["nina", "Nina Novak", ["architects"], led, led, False]
     assert describe("ada@example.org") == ["ada2", "Ada", ["approvers", "architects"], [], [], False]
-    assert describe("tom@example.com") == ["tom", "Tom Tan", ["architects"], ["payments"], [], False]
+    assert describe("tom@example.com") == ["tom", "Tom Tan", ["architects"], [], [], False]
     assert sorted(mail.to[0] for mail in deliver_mails()) == ["ada@example.org", "nina@example.com", "tom@example.com"]
 
 
@@ -117,7 +117,7 @@ def test_a_new_team_is_announced_and_then_added(ada):
     assert (page.status_code, Team.objects.count(), list_person_events()) == (200, 0, [])
     assert "Will be added as new: Shop." in text(page)
     client.post(PAGE, form(page))
-    invite(client, "Tom Tan,tom@example.com,Lab")
+    invite(client, "Name,Email,Team\nTom Tan,tom@example.com,Lab")
     assert [describe(f"{name}@example.com")[3] for name in ("nina", "tom")] == [["shop"], ["lab"]]
     assert "tick Platform team" in text(client.get("/teams/", follow=True))
 
@@ -129,3 +129,17 @@ def test_an_invited_person_is_told_what_to_do_instead_of_a_reset(ada):
     for page in (client.get(url), client.post(url, {"email": "nina@example.com"}, follow=True)):
         assert "“Set up your account”" in text(page) and "invite you again" in text(page)
     assert [mail.subject for mail in deliver_mails()] == ["Integration registry: Set up your account"]
+
+
+def test_nobody_is_invited_before_the_columns_are_assigned_and_their_rows_were_shown(catalog, ada):
+    client = sign_in(ada)
+    page = client.post(PAGE, {"addresses": "Email,Name,Job title,Unit\ntom@example.com,Tom Tan,Tester,Payments"})
+    assert "these columns hold: Job title, Unit" in text(page)
+    assert client.post(PAGE, form(page)).status_code == 400
+    page = client.post(PAGE, form(page) | {"paste-column-2": "skip", "paste-column-3": "skip"})
+    page = client.post(PAGE, form(page) | {"paste-column-3": "team"})
+    assert not Person.objects.filter(email="tom@example.com").exists()
+
+    client.post(PAGE, form(page))
+
+    assert describe("tom@example.com") == ["tom", "Tom Tan", [], ["payments"], [], False]

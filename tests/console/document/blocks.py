@@ -11,6 +11,7 @@ from registry.document.pickers import Names
 from registry.models import Integration, Organisation
 from registry.services.authoring import revisions
 from tests.console.browsing import read_fragment_form, sign_in
+from tests.console.document.sheets import name_columns
 
 SLUG = "orders-to-payments"
 DESIGN = f"/integrations/{SLUG}/design/"
@@ -118,7 +119,7 @@ class OpenBlock(Window):
         self.place = self.root.find_nearest(pointer).id
         self.save()
 
-    def save(self, texts=(), act="", pasted=""):
+    def save(self, texts=(), act="", pasted="", answers=()):
         typed_texts = []
         for address, text in dict(texts).items():
             slot = self.html.find(class_="slot", attrs={"data-address": address})
@@ -127,7 +128,8 @@ class OpenBlock(Window):
         verb, _, target = act.partition(":")
         if target and "~" not in target:
             target = self.root.descend(target).id
-        edit = {"texts": typed_texts, "verb": verb, "place": target, "text": pasted}
+        edit = {"texts": typed_texts, "verb": verb, "place": target, "text": pasted, "answers": dict(answers)}
+        self.act, self.pasted = act, pasted
         response = self.post([edit], form=self.place, blocks=[self.place])
         self.status, reply = response.status_code, response.json()
         [self.outcome] = reply["outcomes"]
@@ -139,6 +141,12 @@ class OpenBlock(Window):
         messages = [unsaved["message"] for unsaved in self.outcome["unsaved"]]
         self.text = " ".join([read_text(self.html), *messages, *self.outcome["remarks"], self.outcome["refusal"]])
         return self
+
+    def assign(self, *roles, **choices):
+        """Answer the question about the last paste. What isn't named stays as the dialog shows it."""
+        answers = read_fragment_form(parse(self.outcome["dialog"]).form.decode_contents()) | name_columns(roles)
+        answers |= {f"paste-{name}": choice for name, choice in choices.items()}
+        return self.save(act=self.act, pasted=self.pasted, answers=answers)
 
 
 class PlainForm:

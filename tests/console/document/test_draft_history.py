@@ -66,7 +66,7 @@ def test_undo_and_redo_pass_through_every_state_that_the_draft_had(mine, ann, se
         if step == 0:
             mine.press("add", "contracts", text="rest")
         elif step == 1:
-            mine.press("paste", "topics", text=f"a{number}\t3\nb{number}\t6")
+            mine.press("paste", "topics", text=f"Name\tPartitions\na{number}\t3\nb{number}\t6")
         elif step == 2:
             save_whole(lambda document: dice.shuffle(document["parties"]), ann)
         elif step == 3:
@@ -189,7 +189,7 @@ def test_no_text_lands_in_another_row_after_a_save_by_the_last_release(mine):
 
 
 def test_an_edit_is_named_after_what_was_typed_and_not_after_what_followed(mine):
-    mine.press("paste", "topics", text="orders\t3")
+    mine.press("paste", "topics", text="Name\tPartitions\norders\t3")
     mine.press("add", "events", text="order.PAID")
     mine.look()
     mine.type("events.0.topic", "orders")

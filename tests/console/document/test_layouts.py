@@ -1,58 +1,33 @@
 """A layout is pasted as people have it. The judge is the layout from which each sheet was written."""
 
-import csv
-import io
 import random
 
 import pytest
 
-from console.document.editing.clipboard import split_cells
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.formats.pasted import UnreadableText
+from registry.formats.pasted.layout_headings import LAYOUT
 from registry.formats.pasted.layouts import parse_layout
+from registry.formats.pasted.tables import UnclearTable, read_table
 from registry.services.authoring import revisions
 from tests.console.browsing import text
-from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, load_revision, start
-from tests.layouts import generate_layout
+from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, PlainForm, load_revision, start
+from tests.console.document.sheets import TROUBLES, Sheet, fill_in, name_columns
 
-SPELLINGS = {
-    ("Start", "Length"): lambda start, length: (start, length),
-    ("From", "To"): lambda start, length: (f"{start:03}", f"{start + length - 1:03}"),
-    ("Start Position", "End Position", "Field Size"): lambda start, length: (start, start + length - 1, f"{length}.0"),
-    ("Position", "Size"): lambda start, length: (f"{start} – {start + length - 1}", length),
-    ("Pos.",): lambda start, length: (f"{start}-{start + length - 1}" if length > 1 else start,),
-    ("Offset", "Length (bytes)"): lambda start, length: (start - 1, length),
-    ("Width",): lambda start, length: (length,),
-}
 HEADER = "Header record\nName\tFrom\tTo\nKind\t1\t2\nDate\t3\t10\nReserved\t11\t14\nReserved\t15\t20"
 
 
-def write_sheet(columns, rng):
-    position_headings, spell = rng.choice(list(SPELLINGS.items()))
-    types_as = rng.choice(("titles", "titles and headings", "column", "merged cells"))
-    headings = [rng.choice(("#", "Field")), rng.choice(("Field name", "Data element")), "Data type", *position_headings]
-    if "titles" not in types_as:
-        headings.append("Record")
-    order = rng.sample(range(len(headings)), len(headings))
-    headings = [rng.choice((str, str.upper, str.lower))(headings[index]) for index in order]
-    rows = rng.choice(([], [["Clearing, version 3"], [], ["Printed", "2026-03-01"]]))
-    if types_as != "titles and headings":
-        rows.append(headings)
-    for number, column in enumerate(columns, 1):
-        is_first = column["start"] == 1
-        if is_first and "titles" in types_as:
-            rows += [[], [column["record_type"]], headings if "headings" in types_as else []]
-        record_type = column["record_type"] if is_first or types_as == "column" else ""
-        cells = [number, column["name"], column["type"], *spell(column["start"], column["length"]), record_type]
-        rows.append([cells[index] for index in order])
-    sheet, separator = io.StringIO(), rng.choice("\t;,")
-    csv.writer(sheet, delimiter=separator).writerows(rows)
-    return sheet.getvalue(), separator
+def read_sheet(sheet, answers=()):
+    table = read_table(sheet, LAYOUT, dict(answers))
+    table.require_roles()
+    return parse_layout(table)
 
 
-def read_sheet(sheet, separator):
-    return parse_layout(split_cells(sheet, separator))
+def ask(sheet, answers=()):
+    with pytest.raises(UnclearTable) as unclear:
+        read_sheet(sheet, answers)
+    return unclear.value.question
 
 
 def paste(person, sheet, cell=""):
@@ -67,16 +42,116 @@ def list_fields():
 
 def test_every_spelling_of_a_sheet_gives_its_layout():
     for seed in range(300):
-        rng = random.Random(seed)
-        columns = generate_layout(rng)
-        sheet, separator = write_sheet(columns, rng)
-        assert read_sheet(sheet, separator).fields == columns, sheet
+        sheet = Sheet(seed)
+        assert read_sheet(sheet.text).fields == sheet.fields, sheet.text
+
+
+@pytest.mark.slow
+def test_a_troubled_sheet_gives_its_layout_at_once_or_after_its_author_has_answered():
+    for seed in range(1000):
+        sheet = Sheet(seed, random.Random(-seed).sample(TROUBLES, 1 + seed % 3))
+        try:
+            layout = read_sheet(sheet.text)
+        except UnclearTable as unclear:
+            layout = read_sheet(sheet.text, sheet.answer(fill_in(unclear.question)))
+        assert layout.fields == sheet.fields, sheet.text
+
+
+@pytest.mark.parametrize(
+    ("sheet", "doubt"),
+    [
+        ("Name;Offset;Length\nKind;4;2", "counted from 0"),
+        ("Name;Length\nKind;2\nSee the header\nDate;8", "may not be fields"),
+        ("Name;Start;End\n;de;à\nKind;1;2", "may not be fields"),
+        ("Details;Place\nName;Start;End\nKind;1;2", "may not be fields"),
+        ("Name;Start;End\n;1;2", "names of the fields"),
+        ("Name;Position\nKind;1\nDate;2", "No column has the ends"),
+        ("Name;Length\nKind;2\nDate;8\nRest;10", "may not be fields"),
+        ("Name;Start;Length\nKind;1;2\nTrailer\nName;Start;Fin\nKind;1;2", "Row 4 has other headings"),
+        ("Name;Length\n" + "A;2\nB;3\nSee below\n" * 60, "Too many rows"),
+    ],
+    ids=range(9),
+)
+def test_known_headings_that_leave_a_doubt_ask(sheet, doubt):
+    assert doubt in ask(sheet).message
+
+
+@pytest.mark.parametrize(
+    ("roles", "cause"),
+    [
+        (("name", "start", "start"), "Only one column can be"),
+        (("name", "start", "offset"), "only one start"),
+        (("name", "start", "colour"), "these columns hold: Fin"),
+        (("skip", "start", "end"), "names of the fields"),
+        (("skip", "skip", "skip"), "Every column"),
+        (("start", "name", "end"), "not a position"),
+    ],
+)
+def test_an_impossible_answer_is_asked_again(roles, cause):
+    sheet = "Zone;Début;Fin\nCode;1;2"
+    question = ask(sheet, fill_in(ask(sheet), *roles))
+    assert question.is_error
+    assert cause in question.message
+
+
+def test_answers_do_not_count_for_another_text():
+    answers = fill_in(ask("Zone;Début;Fin\nCode;3;4"), "name", "start", "end")
+    assert [column.chosen for column in ask("Zone;Début;Taille\nCode;3;4", answers).columns] == [""] * 3
+
+
+def test_a_text_file_is_split_despite_padded_ranges_and_a_long_name():
+    sheet = """
+Item       Columns  Type
+------------------------
+ID         1 -  4   Text
+SITE       5 - 12   Text
+LOCAL CODE 13       Flag
+HEIGHT    14 - 20   Real"""
+    fields = read_sheet(sheet, fill_in(ask(sheet))).fields
+    positions = [(field["name"], field["start"], field["length"]) for field in fields]
+    assert positions == [("ID", 1, 4), ("SITE", 5, 8), ("LOCAL CODE", 13, 1), ("HEIGHT", 14, 7)]
+
+
+@pytest.mark.slow
+def test_columns_are_assigned_without_javascript(catalog, ann):
+    start(ann, "files")
+    form = PlainForm(ann, f"contracts[{SLUG}-files].definition")
+    box = form.html.select_one("[name^='pasted.'][name$='.columns']")["name"]
+    typed = {box: "Zone\tDébut\tFin\r\nCode\t1\t4\r\n<b>Prix\t5\t12", "contracts.0.definition.first_load": "A year"}
+    form.save(typed, act=box.replace("pasted.", "paste:"))
+    assert "<b>Prix" in form.html.select_one(".pasted-columns table").text
+    assert (list_fields(), load_revision().record.contracts[0].definition.first_load) == ([], "A year")
+    assert "Only one column" in form.save(name_columns(["name", "end", "end"])).text
+    form.save({"paste-column-1": "start"})
+    assert list_fields() == [("Code", 1, 4), ("<b>Prix", 5, 8)]
+
+
+@pytest.mark.slow
+def test_a_new_version_says_which_fields_it_lacks(catalog, ann):
+    start(ann, "files")
+    sheet = "Header\nName;From;To\nKind;1;2\nDate;3;10"
+    assert "lacks" not in paste(ann, f"{sheet}\nTime;11;14\nTrailer\nKind;1;2").text
+    remarks = paste(ann, sheet).text
+    assert "the paste lacks them: Time (Header). Record types that stay as they were: Trailer." in remarks
+
+
+@pytest.mark.slow
+def test_the_dictionary_of_a_csv_file_is_pasted_and_renewed(catalog, ann):
+    start(ann, "files")
+    OpenBlock(ann, f"contracts[{SLUG}-files].definition").save({"contracts.0.definition.file_format": "csv"})
+    paste(ann, "Field Name\tField Description\nid\tOurs\nprice\tNet")
+    block = paste(ann, "Position\tField Name\tUnit\n2\tprice\tcents").assign("skip", "name", "remark")
+    assert "the paste lacks them: id." in block.text
+    assert load_revision().document["contracts"][0]["definition"]["columns"] == [
+        {"name": "id", "description": "Ours"},
+        {"name": "price", "description": "Unit: cents"},
+    ]
 
 
 def test_what_has_no_field_is_kept_or_named():
     sheet = "Bank format\nField;Position;;Size;Usage;Value\n;From;To\nKind;1;2;2;C;01\n"
     sheet += "See page 4\nText;3;1,002;1.000;M\nTotal;;;1002"
-    layout = read_sheet(sheet, ";")
+    layout = read_sheet(sheet, fill_in(ask(sheet)) | {"paste-column-5": "remark"})
     assert layout.fields == [
         {"name": "Kind", "start": 1, "length": 2, "required": None, "description": "Usage: C; Value: 01"},
         {"name": "Text", "start": 3, "length": 1000, "required": True},
@@ -96,7 +171,7 @@ def test_what_has_no_field_is_kept_or_named():
 )
 def test_an_unclear_sheet_is_refused_with_its_cause(rows, cause):
     with pytest.raises(UnreadableText, match=cause):
-        read_sheet(f"Name;Position;Length\n{rows}", ";")
+        read_sheet(f"Name;Position;Length\n{rows}")
 
 
 @pytest.mark.slow
@@ -160,7 +235,7 @@ def test_an_unclear_deadline_is_refused(typed, cause):
 
 def test_a_title_names_the_record_type_of_a_few_later_fields():
     sheet = "Detail\nName;Position;Contents\nKind;1-2;'6'\nDetail, continued\nSum;3-94;N\nFile Control (9)\nRun;56-61;N"
-    fields = read_sheet(sheet, ";").fields
+    fields = read_sheet(sheet).fields
     assert [(field["record_type"], field["type"]) for field in fields] == [
         ("Detail", "'6'"),
         ("Detail", "N"),

@@ -103,7 +103,12 @@ def test_each_paste_changes_only_the_settings_that_it_names(draft, ann):
         ("paste", "topics", "Name\tPartitions\nbikes\t12", set()),
         ("paste", "ordering", "Topic\tScope\nbikes\tbikeId", {"ordering_scope"}),
         ("paste", "contracts.0.base_urls", "Environment\tURL\nproduction\thttps://a.example", {"endpoint"}),
-        ("paste", "monitoring.metrics", "errors\tGauge\t> 2% for 5m\tHIGH", set()),
+        (
+            "paste",
+            "monitoring.metrics",
+            "Metric\tType\tAlert Condition\tSeverity\nerrors\tGauge\t> 2% for 5m\tHIGH",
+            set(),
+        ),
     ]:
         assert list_changed_settings(window.press, verb, address, text=text) == expected, address
     for address, text in [("events.0.example", json.dumps(EVENT)), ("contracts.0.operations.0.path", CURL)]:

@@ -13,8 +13,10 @@ DECLINED = {"status": "402", "code": "DECLINED", "action": "alert_and_stop"}
 pytestmark = pytest.mark.usefixtures("draft")
 
 
-def paste_errors(person, cells, cell=""):
+def paste_errors(person, cells, cell="", roles=None):
     block = OpenBlock(person, f"{CONTRACT}.errors").save(act=f"paste:contracts.0.errors{cell}", pasted=cells)
+    if roles is not None:
+        block.assign(*roles)
     return block, load_revision().document["contracts"][0]["errors"]
 
 
@@ -22,7 +24,7 @@ def paste_errors(person, cells, cell=""):
 def test_a_paste_changes_only_its_columns(ann, draft):
     old_row = draft.document["contracts"][0]["errors"][1]
     assert old_row["action"]
-    _, errors = paste_errors(ann, "403\tFORBIDDEN", ".1.status")
+    _, errors = paste_errors(ann, "403\tFORBIDDEN", ".1.status", roles=())
     assert errors[1] == old_row | {"status": "403", "code": "FORBIDDEN"}
     _, errors = paste_errors(ann, "Status\tCode\n403\t\n")
     assert (errors[1].get("code"), errors[1]["action"]) == (None, old_row["action"])
@@ -38,7 +40,7 @@ def test_a_table_with_its_labels_in_the_first_column_is_one_row(ann, draft, cell
 def test_words_that_fit_no_choice_are_added_to_the_notes_once(ann):
     paste_errors(ann, "Status\tNotes\n401\tOurs\n")
     for _ in range(2):
-        block, errors = paste_errors(ann, "402\tDECLINED\tCall the bank", ".1.status")
+        block, errors = paste_errors(ann, "402\tDECLINED\tCall the bank", ".1.status", roles=())
     assert errors[1] == {"status": "402", "code": "DECLINED", "notes": "Call the bank; Ours"}
     assert "“Call the bank” in row 2 was not understood" in block.text
 
@@ -55,6 +57,15 @@ def test_rows_are_not_pasted_over_others_than_the_page_shows(ann):
     ]
 
 
+def test_sentences_with_commas_can_stay_in_one_column(ann):
+    block, _ = paste_errors(ann, "Rare, harmless\nOften, at night", ".0.notes")
+    block.assign(split="line ends")
+    assert [row.notes for row in load_revision().record.contracts[0].errors[:2]] == [
+        "Rare, harmless",
+        "Often, at night",
+    ]
+
+
 def test_one_column_changes_only_its_cells(ann):
     _, errors = paste_errors(ann, "A\n\nC\n", ".0.code")
     assert [(row["status"], row["code"]) for row in errors[:3]] == [("400", "A"), ("401", "UNAUTHORIZED"), ("429", "C")]
@@ -64,7 +75,7 @@ def test_one_column_changes_only_its_cells(ann):
 @pytest.mark.parametrize(
     "cells",
     [
-        "402\tDECLINED\tAlert engineering, do NOT retry\r\n\r\n",
+        "Status\tCode\tAction\r\n402\tDECLINED\tAlert engineering, do NOT retry\r\n\r\n",
         "Error Code\tHTTP Status\tConsumer Action\nDECLINED\t402\talert, do not retry",
         "Errors of March\n\nstatus;code;action\n402;DECLINED;alert_and_stop",
         'STATUS,CODE,ACTION\n402,DECLINED,"Alert engineering, do not retry"',
@@ -76,13 +87,12 @@ def test_rows_are_read_as_people_have_them(ann, cells):
 
 
 @pytest.mark.slow
-def test_a_header_finds_rows_by_name_and_unknown_columns_are_named(ann, draft):
-    block, errors = paste_errors(ann, "Status\tAction\tOwner\n429\tRetry\tPaul")
+def test_a_header_finds_rows_by_name_and_a_column_can_be_left_out(ann, draft):
+    block, errors = paste_errors(ann, "Status\tAction\tOwner\n429\tRetry\tPaul", roles=("status", "action", "skip"))
     assert (len(errors), errors[2]) == (
         5,
         {**draft.document["contracts"][0]["errors"][2], "action": "retry_with_backoff"},
     )
-    assert "no such column: Owner" in block.text
     block.save(act="undo")
     assert load_revision().document == draft.document
 
@@ -91,11 +101,17 @@ def test_a_header_finds_rows_by_name_and_unknown_columns_are_named(ann, draft):
     ("cells", "cell", "message"),
     [
         ("\n", "", "clipboard is empty"),
-        ("400\tA\n" * 200, "", "exceed the limit"),
+        ("Status\tCode\n" + "400\tA\n" * 200, "", "exceed the limit"),
+        ("a\n" * 20_001, "", "rows exceed the limit"),
+        ("a\t" * 61, "", "columns exceed the limit"),
+        ("Status\tCode", "", "No row below"),
+        ("400\tA", ".0.status", "no headings"),
+        ("Statut\tErreur\n400\tA", ".0.status", "these columns hold: Statut, Erreur"),
+        ("Status\tCode\tCode\n400\tA\tB", "", "these columns hold: Column 2, Column 3"),
         ("a", ".~9.x", "Nothing was pasted"),
         ("Status\t410\tor 404\nCode\tGONE\t\n", "", "labels are in the first column"),
     ],
-    ids=["empty", "too many", "unknown cell", "upright"],
+    ids=lambda text: text[:20],
 )
 def test_a_refused_paste_changes_nothing(ann, draft, cells, cell, message):
     assert message in paste_errors(ann, cells, cell)[0].text
@@ -103,8 +119,8 @@ def test_a_refused_paste_changes_nothing(ann, draft, cells, cell, message):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("header", ["", "Topic/Queue\tPartitions\tRetention\tConsumers\tProducer\n"])
-def test_the_templates_topics_become_rows(ann, header):
+def test_the_templates_topics_become_rows(ann):
+    header = "Topic/Queue\tPartitions\tRetention\tConsumers\tProducer\n"
     cells = header + 'refunds\t12\t7 days\t"portal\nmail"\tPayment service'
     PlainForm(ann, "topics").save({"pasted.topics": cells}, act="paste:topics")
     [topic] = load_revision().record.topics
@@ -115,13 +131,17 @@ def test_the_templates_topics_become_rows(ann, header):
 @pytest.mark.parametrize("header", ["", "Metric\tType\tAlert Condition\tSeverity\n"])
 def test_the_templates_metrics_become_rows(ann, header):
     cells = header + "error_rate\tGauge\t> 5% for 5m\tHIGH"
-    OpenBlock(ann, "monitoring.metrics").save(act="paste:monitoring.metrics", pasted=cells)
+    block = OpenBlock(ann, "monitoring.metrics").save(act="paste:monitoring.metrics", pasted=cells)
+    if not header:
+        assert "Choose the row with the headings" in block.assign("name", "type", "alert condition", "severity").text
+        block.assign(headings="0")
     metric = load_revision().record.monitoring.metrics[-1]
     assert (metric.condition, metric.threshold, metric.lasting, metric.severity) == ("above", "5", "PT5M", "high")
 
 
 def test_a_cell_without_a_place_for_notes_keeps_its_words(ann):
     block = OpenBlock(ann, "parties").save(act="paste:parties.0.role", pasted="Bystander\tOrder service")
+    block.assign(headings="0")
     assert [(cell["place"], cell["text"]) for cell in block.outcome["unsaved"]] == [("parties.~0.role", "Bystander")]
     assert load_revision().document["parties"][0] == {
         "system": "order-service",

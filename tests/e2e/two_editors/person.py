@@ -231,6 +231,11 @@ class Person:
         for (target, seen), text in zip(seen_cells, itertools.chain(*rows), strict=False):
             print("    paste table", target, seen, "->", text)
             self.model.inputs.append(Input(self.name, target, seen, text, is_shown_late=True))
+        # Without an answer from the registry, or after a further key, the paste waits among the decisions.
+        self.page.wait_for_selector("body:not([data-busy])")
+        self.keyboard.press("Shift")
+        if self.page.locator(".paste-dialog").count():
+            self.keyboard.press("Enter")
         self.model.steps["paste table"] += 1
         self.undoable = self.last_typed = None
 

@@ -8,6 +8,7 @@ from itertools import permutations
 import pytest
 
 from registry.formats.pasted.addresses import Addressee, parse
+from registry.formats.pasted.tables import UnclearTable
 
 PEOPLE = [
     ("Ann", "Archer", "Ann.Archer@Example.com"),
@@ -41,7 +42,7 @@ SEPARATORS = ["; ", ";", ", ", ",", "\n", ";\r\n", ",\n\n", "\t", " ", "\u00a0\u
 def test_each_person_of_a_list_is_read_once(spelling):
     for separator in SEPARATORS:
         entries = [spelling.format(*person) for person in PEOPLE]
-        pasted = parse("To: " + separator.join([*entries, EMAILS[0].upper(), ""]))
+        pasted = parse("To: " + separator.join([*entries, EMAILS[0].upper(), ""]), {})
 
         assert (list(pasted.by_email), pasted.stray_texts) == (EMAILS, []), separator
         assert [person.name for person in pasted.by_email.values()] == (NAMES if "{0}" in spelling else [""] * 3)
@@ -50,7 +51,7 @@ def test_each_person_of_a_list_is_read_once(spelling):
 def test_a_header_of_the_standard_library_is_read():
     header = ", ".join(str(Address(name, addr_spec=email)) for name, email in zip(NAMES, EMAILS, strict=True))
 
-    assert list(parse(header).by_email.values()) == list(map(Addressee, EMAILS, NAMES))
+    assert list(parse(header, {}).by_email.values()) == list(map(Addressee, EMAILS, NAMES))
 
 
 @pytest.mark.parametrize("delimiter", "\t,;")
@@ -64,7 +65,7 @@ def test_a_spreadsheet_is_read_in_any_order_of_its_columns(delimiter, quoting):
             {"Name": f"{last}, {first}", "E-mail": email, "Team": "Web shop"} for first, last, email in PEOPLE
         )
 
-        pasted = parse(sheet.getvalue(), {"web shop"})
+        pasted = parse(sheet.getvalue(), {})
 
         assert list(pasted.by_email.values()) == list(map(Addressee, EMAILS, NAMES, [("Web shop",)] * 3))
 
@@ -78,10 +79,33 @@ def test_a_spreadsheet_is_read_in_any_order_of_its_columns(delimiter, quoting):
         "a@example.com, Bob, c@example.com",
         "Bob <bob>, A <a@example.com>",
         "Bob.gmail.com\na@example.com",
-        "a@example.com, Bob.example.com",
+        "Name,Email\nAnn,a@example.com\nBob,",
     ],
 )
 def test_someone_without_an_address_is_reported(text):
-    [stray_text] = parse(text).stray_texts
+    [stray_text] = parse(text, {}).stray_texts
 
     assert stray_text.startswith("Bob")
+
+
+@pytest.mark.parametrize("headings", ["Email,First name,Last name,Team", "E-mail address,First name,Name,Teams"])
+def test_a_name_in_two_columns_is_joined(headings):
+    pasted = parse(f"{headings}\na@example.com,Ann,Archer,Shop", {})
+
+    assert list(pasted.by_email.values()) == [Addressee("a@example.com", "Ann Archer", ("Shop",))]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "a@example.com, Bob.example.com",
+        "Ann\tArcher\ta@example.com",
+        "Ann,Shop,a@example.com\nBob,Shop,b@example.com",
+        "Email;Manager\na@example.com;b@example.com",
+        "Email,Name,Job title\na@example.com,Ann,Architect",
+        "Name,Team\nAnn,Shop",
+    ],
+)
+def test_a_table_with_an_unknown_or_missing_heading_asks(text):
+    with pytest.raises(UnclearTable):
+        parse(text, {})
