@@ -166,7 +166,7 @@ def _describe_promises(
     )
     shared_gaps = list({promise.evidence: promise for promise in promises if promise.is_installation_wide}.values())
     # The whole installation shares the servers of alerts, so they don't show that this integration is connected.
-    is_observed = any(promise.observed_at for promise in others if promise.kind != Kind.ALERT)
+    is_observed = any(promise.observed_at for promise in others if promise.kind not in (Kind.ALERT, Kind.ROLLBACK))
     has_evidence = problems or situation.readings or is_observed or any(gap.is_problem for gap in shared_gaps)
     if promises and not has_evidence and not shows_all:
         steps = {line.step.label: line.step for line in (*lines, *shared_gaps)}

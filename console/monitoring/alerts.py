@@ -21,6 +21,7 @@ from registry.services.monitoring import alerts, designs
 from registry.services.monitoring.alerting import alert_tests
 from registry.services.monitoring.alerting.evidence import load_evidence
 from registry.services.monitoring.alerting.states import check_alerts, count_unsigned_alerts
+from registry.services.monitoring.alerting.verdicts import LOADED
 from registry.support.shortening import shorten
 
 MAX_ALERTS = 20
@@ -59,7 +60,9 @@ def _describe_signed_alerts(integration: Integration, environment: Environment) 
     return {
         "version": served.version,
         "rows": [(state, is_production and alert_tests.can_be_tested(state)) for state in states],
-        "reasons": list(dict.fromkeys(state.verdict.reason for state in states if state.verdict.reason)),
+        "reasons": list(
+            dict.fromkeys(state.verdict.reason for state in states if state.verdict not in (LOADED, state.input))
+        ),
         "alertmanager": evidence.servers.alertmanager,
         "read_at": states[0].read_at,
         "unsigned_count": count_unsigned_alerts(states, environment, evidence),

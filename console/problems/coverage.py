@@ -8,7 +8,7 @@ from django.db.models import Subquery
 
 from registry.demo import switchboard
 from registry.demo.access_file import build_url
-from registry.models import Environment, LivePeriod, Observation, Person, Survey, TelemetryServer
+from registry.models import Environment, LivePeriod, Observation, Person, RuleReading, Survey, TelemetryServer
 
 MAX_COUNT = 999
 
@@ -22,7 +22,7 @@ def describe(environments: list[Environment], *, by: Person) -> dict[str, Any]:
     if by.is_restricted:
         return context
     servers = [place.telemetry_server for place in environments if hasattr(place, "telemetry_server")]
-    doubtful_servers = [server for server in servers if server.state != "working" or server.past]
+    doubtful_servers = [server for server in servers if _is_doubtful(server)]
     demo_note = ""
     if settings.IS_DEMO:
         demo_note = _load_demo_note()
@@ -33,6 +33,13 @@ def describe(environments: list[Environment], *, by: Person) -> dict[str, Any]:
         "unobserved": [place for place in environments if not hasattr(place, "telemetry_server")],
         "demo_note": demo_note,
     }
+
+
+def _is_doubtful(server: TelemetryServer) -> bool:
+    """A Prometheus that never counted calls, but scrapes the registry, is connected for its alerts."""
+    if server.state == "empty" and not server.label_filter and not server.pairs.exists():
+        return not RuleReading.objects.filter(server=server, scrapes_registry=True).exists()
+    return server.state != "working" or bool(server.past)
 
 
 def _is_demo_starting(server: TelemetryServer, demo_note: str) -> bool:

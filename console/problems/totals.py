@@ -32,6 +32,7 @@ NOT_SET_UP: dict[str, str] = {
     Kind.SERVICE_LEVEL: "Call counts",
     Kind.GRAPHQL_ERRORS: "GraphQL errors",
     Kind.ALERT: "Alerts",
+    Kind.ROLLBACK: "Automatic rollbacks",
     Kind.SYNTHETIC_CHECK: "Synthetic checks",
     Kind.SCENARIO: "Test results",
     Kind.PACT: "Pacts",

@@ -129,6 +129,7 @@ def _build_configuration(alertmanager_url: str) -> str:
         "scrape_configs:",
         "  - job_name: integration-registry",
         f"    scheme: {registry.scheme}",
+        "    honor_labels: true  # keeps the environments apart",
         "    scrape_interval: 15s",
         f'    static_configs: [{{targets: ["{registry.netloc}"]}}]',
     ]

@@ -99,6 +99,8 @@ _STATES = {
     "loaded": ("is-good", "done"),
     "outdated": ("is-warn", "warning"),
     "not loaded": ("is-bad", "error"),
+    "not delivered": ("is-bad", "error"),
+    "no input": ("", "outline"),
     "not known": ("", "dashed"),
 }
 _STATE_WORDS = {**dict(Integration.State.choices), **statuses.LABELS, "holds": "Met", "fails": "Not met"}

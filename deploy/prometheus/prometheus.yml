@@ -10,6 +10,7 @@ alerting:
 
 scrape_configs:
   - job_name: registry
+    honor_labels: true
     metrics_path: /metrics
     authorization: {credentials_file: /run/secrets/metrics_token}
     static_configs: [{targets: ["front:8000"]}]

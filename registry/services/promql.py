@@ -68,6 +68,12 @@ class Client:
         """Return the JSON at a path, or None if the server has none there."""
         return _parse_document(self._send(path))
 
+    def fetch_text(self, path: str) -> str:
+        response = self._send(path)
+        if response.status != HTTPStatus.OK:
+            raise ServerError(f"The server answers with status {response.status}.")
+        return response.body.decode(errors="replace")
+
     def _send(self, path: str, form: dict[str, str] | None = None) -> outgoing_http.Response:
         timeout_s = min(QUERY_TIMEOUT_S, self.ends_at - time.monotonic())
         if timeout_s <= 0:

@@ -7,6 +7,7 @@ from contextlib import ExitStack, contextmanager
 from datetime import timedelta
 
 import httpx
+import yaml
 from django.utils import timezone
 from integration_registry.__main__ import main
 
@@ -50,6 +51,7 @@ class Monitoring:
         self.urls = {name: f"http://127.0.0.1:{port}" for name, port in self.ports.items()}
         self.processes = {}
         self.notifications = []
+        self.receiver_url = ""
         self.routes_file, self.rules_file = folder / "alertmanager.yml", folder / "rules.yml"
 
     def start(self, name):
@@ -87,14 +89,26 @@ class Monitoring:
             files.append(f"--token-file={self.folder}/token")
         return main(["sync-alerts", f"--url={self.registry_url}", *urls, *files, *options])
 
+    def edit(self, name, change):
+        """Change a server's configuration, and reload it."""
+        file = self.folder / f"{name}.yml"
+        configuration = yaml.safe_load(file.read_text())
+        change(configuration)
+        file.write_text(yaml.safe_dump(configuration))
+        httpx.post(f"{self.urls[name]}/-/reload").raise_for_status()
+
+    def send_own_alert(self, minutes=10, **labels):
+        alert = {"labels": labels, "endsAt": (timezone.now() + timedelta(minutes=minutes)).isoformat()}
+        httpx.post(f"{self.urls['alertmanager']}/api/v2/alerts", json=[alert]).raise_for_status()
+
     def read(self):
         for reading in (rule_reading, alertmanager_reading):
             for server_id in reading.list_server_ids():
                 reading.read(server_id)
 
-    def silence(self, **labels):
+    def silence(self, *, is_regex=False, **labels):
         now = timezone.now()
-        matchers = [{"name": name, "value": text, "isRegex": False} for name, text in labels.items()]
+        matchers = [{"name": name, "value": text, "isRegex": is_regex} for name, text in labels.items()]
         body = {"matchers": matchers, "startsAt": now.isoformat(), "endsAt": (now + timedelta(hours=1)).isoformat()}
         body |= {"createdBy": "ops", "comment": "Maintenance"}
         return httpx.post(f"{self.urls['alertmanager']}/api/v2/silences", json=body).json()["silenceID"]
@@ -120,10 +134,10 @@ class Monitoring:
 def run_monitoring(folder, registry_url, person):
     monitoring = Monitoring(folder, registry_url)
     with ExitStack() as stack:
-        receiver = stack.enter_context(alerting.run_receiver(monitoring.notifications.append))
+        monitoring.receiver_url = stack.enter_context(alerting.run_receiver(monitoring.notifications.append))
         (folder / "secrets").mkdir()
         for team in TEAMS:
-            monitoring.find_secret(team).write_text(f"{receiver}/{team}\n")
+            monitoring.find_secret(team).write_text(f"{monitoring.receiver_url}/{team}\n")
         monitoring.issue_token(person)
         monitoring.routes_file.write_text(OWN_FILE)
         config = alerting.build_prometheus_config(registry_url, monitoring.ports["alertmanager"], "2s")

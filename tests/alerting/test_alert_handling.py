@@ -4,6 +4,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
+import yaml
 from django.db import connection
 from django.utils import timezone
 
@@ -45,7 +46,8 @@ def server(approved, production, ada):
 def poll(server, *reports, uptime=timedelta(days=1)):
     now = timezone.now()
     alertmanager_reading.store(
-        server, alertmanager_reading.Snapshot(now, now - uptime, parse_routes(ROUTES), [], list(reports))
+        server,
+        alertmanager_reading.Snapshot(now, now - uptime, parse_routes(yaml.safe_load(ROUTES)), [], list(reports)),
     )
 
 
@@ -116,7 +118,7 @@ def test_a_test_that_a_route_would_drop_is_refused(server, approved):
     routes = f"""
         route: {{receiver: nobody, routes: [{{match: {{environment: production}}, receiver: "{CHECKOUT[0]}"}}]}}
         receivers: [{{name: "{CHECKOUT[0]}", webhook_configs: []}}]"""
-    Alertmanager.objects.update(read_at=timezone.now(), common_routes=parse_routes(routes)[""])
+    Alertmanager.objects.update(read_at=timezone.now(), common_routes=parse_routes(yaml.safe_load(routes))[""])
     with pytest.raises(Conflict, match="to nobody"):
         alert_tests.plan(approved, BREAKER)
 

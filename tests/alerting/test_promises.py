@@ -17,7 +17,7 @@ from registry.models import Integration, Person, to_version
 from registry.services import promql
 from registry.services.accounts import tokens
 from registry.services.live import overrides
-from registry.services.live.instances import Counters
+from registry.services.live.instances import Breaker, Counters
 from registry.services.monitoring import sampling, scenario_results, synthetic_checks, synthetic_runs
 from registry.services.monitoring.promises import storing
 from registry.services.monitoring.promises.evidence import load_evidence
@@ -95,6 +95,7 @@ def test_each_broken_part_changes_exactly_its_promises(
             send_report(
                 release=integration.releases.filter(environment=production).latest("number").number - releases_behind,
                 counters=counters,
+                breakers={CONTRACT: Breaker("closed", timezone.now())},
             )
         if has_worker:
             sampling.sample()
@@ -102,6 +103,9 @@ def test_each_broken_part_changes_exactly_its_promises(
             topic_settings.read_due(broker.pk)
             depths.count_depths(broker.pk)
             monitoring.read()
+            # A scrape between the jump of the clock and the report finds no instance.
+            if has_instance and minutes:
+                wait_for(lambda: monitoring.read() or find_gaps(production).get("alert") != "not_known")
         return find_gaps(production)
 
     def read_pages():
@@ -125,9 +129,12 @@ def test_each_broken_part_changes_exactly_its_promises(
         streams.delete(topic.name)
         assert (pass_time(), read_pages()) == ({"topic": "fails"}, "attention")
         streams.xadd(topic.name, {"order": 2})
-    assert pass_time(has_instance=False) == dict.fromkeys(("settings", "service_level", "alert"), "not_known")
+    pass_time(has_instance=False)
+    unreported = dict.fromkeys(("settings", "service_level", "alert"), "not_known")
+    wait_for(lambda: pass_time(0, has_instance=False) == unreported)
     assert read_pages() == "attention"
-    assert pass_time(releases_behind=1) == {"settings": "fails"}
+    pass_time(releases_behind=1)
+    wait_for(lambda: pass_time(0, releases_behind=1) == {"settings": "fails"})
     assert read_pages() == "attention"
     assert pass_time(45, has_worker=False) == dict.fromkeys(KINDS - {"settings", "scenario"}, "not_known")
 

@@ -53,6 +53,9 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     monitoring.connect(production, ada)
     assert "Not loaded" in find_breaker_row(read_page())
     assert monitoring.sync() == 0
+    wait_for(lambda: "No input" in find_breaker_row(read_page()))
+    assert "Send a test alert" in find_breaker_row(read_page())
+    report_breaker("closed")
     wait_for(lambda: "Loaded Goes to webhook https://example.com/checkout" in find_breaker_row(read_page()))
 
     browser, url = browsing.sign_in(oncall), f"{ALERTS}test/?alert={BREAKER}"
@@ -80,13 +83,12 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     assert (check_release(production), Alert.objects.count(), monitoring.list_teams("resolved")) == ("passed", 1, set())
 
 
-def test_a_rule_that_someone_edited_or_removed_is_not_loaded(monitoring, read_page, production, ada):
+def test_a_rule_that_someone_edited_or_removed_is_not_loaded(monitoring, read_page, report_breaker, production, ada):
     def load_rules(groups):
         monitoring.rules_file.write_text(yaml.safe_dump({"groups": groups}))
         httpx.post(monitoring.urls["prometheus"] + "/-/reload").raise_for_status()
-        # Prometheus takes some seconds to find its Alertmanager again.
-        wait_for(lambda: "/api/v2/alerts" in httpx.get(monitoring.urls["prometheus"] + "/api/v1/alertmanagers").text)
 
+    report_breaker("closed")
     monitoring.connect(production, ada)
     assert monitoring.sync() == 0
     wait_for(lambda: "Goes to" in find_breaker_row(read_page()))
@@ -191,6 +193,7 @@ def test_the_console_names_exactly_who_is_paged(
         if step in ("promote", "roll back"):
             assert "Outdated" in find_breaker_row(read_page()) and "Goes to" not in find_breaker_row(read_page())
         assert monitoring.sync() == (1 if step == "revoke" else 0)
+        report_breaker("closed")
         wait_for(lambda: "Loaded" in find_breaker_row(read_page()))
         promised = set(re.findall(r"Goes to webhook https://example.com/(\w+)", find_breaker_row(read_page())))
         served = Release.objects.filter(environment=production).latest("number").revision.version

@@ -7,8 +7,9 @@ from typing import Any
 
 import httpx
 import pytest
+import yaml
 
-from registry.formats.monitoring.routing_tree import UnknownPattern, find_routes, is_matched, parse_routes
+from registry.formats.monitoring.routing_tree import find_routes, parse_routes
 from server.demo import alerting
 from server.launching.ports import find_free_port
 from server.launching.processes import stop
@@ -19,12 +20,13 @@ VALUES = {
     "severity": ["high", "true", "1"],
     "team": ['a "b"', "c\\d", "é, f"],
 }
+PATTERNS = ["pay|stock", "pay[.]v2", "pay.*", ".+", r"\d|high", "[[:alpha:]]+", r"\pL, .", r"\w.*", "(.+)+k"]
 RECEIVERS = [f"team {number}" for number in range(9)]
 
 
 def draw_route(draw, depth):
     label = draw.choice(list(VALUES))
-    text, pattern = draw.choice([*VALUES[label], ""]), draw.choice(["pay|stock", "pay[.]v2", "pay.*", ".+", r"\d|high"])
+    text, pattern = draw.choice([*VALUES[label], ""]), draw.choice(PATTERNS)
     matchers = [f"{label}{sign}{json.dumps(text, ensure_ascii=False)}" for sign in ("=", "!=")]
     matchers += [f"{label} {sign} {json.dumps(pattern)}" for sign in ("=~", "!~")]
     forms = [{"matchers": [matcher]} for matcher in matchers]
@@ -48,7 +50,7 @@ def test_generated_trees_give_the_receivers_of_alertmanager(tmp_path):
                 config["route"]["routes"] = [draw_route(draw, 3) for _ in range(5)]
                 file.write_text(json.dumps(config))
                 client.post("/-/reload").raise_for_status()
-                routes = parse_routes(client.get("/api/v2/status").json()["config"]["original"])
+                routes = parse_routes(yaml.safe_load(client.get("/api/v2/status").json()["config"]["original"]))
                 alerts = client.get("/api/v2/alerts").json()
                 assert alerts
                 for alert in alerts:
@@ -56,9 +58,3 @@ def test_generated_trees_give_the_receivers_of_alertmanager(tmp_path):
                     assert [route.receiver for route in ends] == [receiver["name"] for receiver in alert["receivers"]]
     finally:
         stop(process, by=signal.SIGTERM)
-
-
-@pytest.mark.parametrize("pattern", ["[[:alpha:]]+", r"\pL+", "(a+)+b"])
-def test_a_pattern_that_python_reads_differently_is_not_guessed(pattern):
-    with pytest.raises(UnknownPattern):
-        is_matched([["team", "=~", pattern]], {"team": "a"})

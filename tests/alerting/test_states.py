@@ -2,14 +2,19 @@
 
 import pytest
 from django.utils import timezone
+from model_bakery import baker
 
-from registry.formats.monitoring.routing_tree import LoadedRoute
+from registry.formats.monitoring.routing_tree import LoadedRoute, list_hidden_webhooks, parse_routes
 from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.variants import list_variants
-from registry.models import Alertmanager, RuleReading
+from registry.models import Alertmanager, RuleReading, TelemetryServer
 from registry.services.monitoring.alerting.evidence import AlertEvidence, RuleSet
-from registry.services.monitoring.alerting.states import State, check_alerts, check_routing
+from registry.services.monitoring.alerting.notifications import count_notifications
+from registry.services.monitoring.alerting.routing import check_routing
+from registry.services.monitoring.alerting.states import check_alerts
+from registry.services.monitoring.alerting.verdicts import State
 from registry.services.server_readings import Servers
+from tests.console import browsing
 
 
 @pytest.mark.parametrize(
@@ -32,10 +37,48 @@ def test_a_rule_that_may_not_alert_says_why(approved, production, changes, has_a
     assert verdict.state == state and reason in verdict.reason
 
 
-def test_routing_by_a_pattern_that_only_go_understands_is_not_known():
+def test_routing_by_a_pattern_that_cannot_be_read_is_not_known():
     now = timezone.now()
     root = LoadedRoute([], [], "chat", has_destination=True, continues=False, has_quiet_hours=False)
-    child = root._replace(path=[0], matchers=[["team", "=~", "[[:alpha:]]+"]])
+    child = root._replace(path=[0], matchers=[["team", "=~", r"\p{Newer}"]])
     evidence = AlertEvidence(Servers(None, Alertmanager(read_at=now, common_routes=[root, child])))
     verdict = check_routing({"team": "checkout"}, ["chat"], evidence, now).verdict
-    assert verdict.state == State.NOT_KNOWN and "pattern [[:alpha:]]+" in verdict.reason
+    assert verdict.state == State.NOT_KNOWN and r"pattern \p{Newer}" in verdict.reason
+
+
+def route_to(name, url="<secret>", **columns):
+    receiver = {"name": name, "webhook_configs": [{"url": url, "http_config": {"authorization": {}}}]}
+    file, now = {"route": {"receiver": name}, "receivers": [receiver]}, timezone.now()
+    columns |= {"common_routes": parse_routes(file)[""], "hidden_webhooks": list(list_hidden_webhooks(file))}
+    return check_routing({}, [name], AlertEvidence(Servers(None, Alertmanager(read_at=now, **columns))), now)
+
+
+@pytest.mark.parametrize(
+    ("name", "url", "state"),
+    [
+        ("monitoring/orders/integration registry", "<secret>", State.LOADED),
+        ("ours", "https://registry.example.com/api/v1/alerts", State.LOADED),
+        ("ours", "<secret>", State.NOT_KNOWN),
+        ("ours", "https://chat.example.com", State.NOT_LOADED),
+    ],
+)
+def test_the_registry_is_recognized_by_its_name_or_url(name, url, state):
+    assert route_to(name, url).to_registry.state == state
+
+
+@pytest.mark.parametrize(
+    ("label", "states"),
+    [("", [State.NOT_KNOWN, State.NOT_KNOWN]), (',receiver_name="slack: #a"', [State.NOT_DELIVERED, State.LOADED])],
+)
+def test_a_failed_notification_outlasts_a_restart_and_spares_other_channels(label, states):
+    counter = f'alertmanager_notifications_failed_total{{integration="slack"{label}}}'
+    counts = count_notifications(f"{counter} 0", count_notifications(f"{counter} 2", [], {}, 1), {}, 9_999)
+    routings = [route_to(name, notification_counts=counts) for name in ("slack: #a", "slack: #b", "pagerduty: a")]
+    assert [routing.verdict.state for routing in routings] == [*states, State.LOADED]
+
+
+@pytest.mark.parametrize("scrapes_registry", [True, False])
+def test_a_prometheus_that_is_only_for_alerts_needs_no_calls(production, ada, scrapes_registry):
+    server = baker.make(TelemetryServer, environment=production, read_at=timezone.now())
+    RuleReading.objects.create(server=server, scrapes_registry=scrapes_registry)
+    assert ("none of the metrics" in browsing.text(browsing.sign_in(ada).get("/problems/"))) != scrapes_registry

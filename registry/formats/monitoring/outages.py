@@ -8,14 +8,13 @@ from registry.design.alerts.listing import BUDGET, Alert
 from registry.design.alerts.routes import SEVERITIES, Plan
 from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
 
+from . import since_closing
 from .conditions import build_condition
 from .subject import Subject
 
 OUTAGE_SEVERITIES = ("critical", "high")
 SYMPTOMS = (SIGNALS["error_rate"], SIGNALS["latency_p99_ms"])
 """What an outage raises besides the circuit breaker. Both are computed from the last five minutes."""
-AFTER_BREAKER = "6m"
-"""Those five minutes, and one for the last report."""
 
 
 def is_about_outage(alert: Alert) -> bool:
@@ -30,7 +29,7 @@ def build_expression(subject: Subject, plan: Plan, alert: Alert) -> str:
     expression = build_condition(subject, alert)
     if alert.metric == BUDGET:
         return _yield_to_faster_budgets(subject, plan, alert, expression)
-    if alert.signal in SYMPTOMS and alert.condition == "above":
+    if yields_to_breaker(plan, alert):
         return _yield_to_breaker(subject, plan, alert, expression)
     return expression
 
@@ -44,16 +43,28 @@ def _yield_to_faster_budgets(subject: Subject, plan: Plan, alert: Alert, express
     return f"({expression}) unless on (environment) {recently_firing}"
 
 
+def yields_to_breaker(plan: Plan, alert: Alert) -> bool:
+    if alert.metric == BUDGET or alert.signal not in SYMPTOMS or alert.condition != "above":
+        return False
+    breakers = _list_breakers(plan)
+    return bool(breakers) and all(breaker.is_open_breaker for breaker in breakers)
+
+
+def _list_breakers(plan: Plan) -> list[Alert]:
+    return [alert for alert in plan.alerts if alert.signal is SIGNALS["circuit_open"]]
+
+
 def _yield_to_breaker(subject: Subject, plan: Plan, alert: Alert, expression: str) -> str:
-    breakers = [other for other in plan.alerts if other.signal is SIGNALS["circuit_open"]]
-    if not breakers or not all(breaker.is_open_breaker for breaker in breakers):
-        return expression
-    firing = _select_firing(subject, [breakers[0].name])
-    quiet = f"max_over_time({firing}[{AFTER_BREAKER}])"
-    if not all(_can_replace(plan, breaker, alert) for breaker in breakers):
-        # Its own receivers must hear of the outage, but it ends when the breaker closes.
-        quiet = f"({quiet} unless {firing})"
-    return f"({expression}) unless on (environment, contract) {quiet}"
+    unless = "unless on (environment, contract)"
+    firing = _select_firing(subject, [SIGNALS["circuit_open"].alert])
+    quiet = (
+        f"max_over_time({firing}[{since_closing.AFTER_BREAKER}]) {unless} {since_closing.build_breach(subject, alert)}"
+    )
+    if not all(_can_replace(plan, breaker, alert) for breaker in _list_breakers(plan)):
+        # Its own receivers must hear of the outage, and it lasts for them until the later calls are fine.
+        own = "ALERTS" + subject.select(f'metric="{alert.metric}"', f'alertname="{alert.name}"', 'alertstate="firing"')
+        quiet += f" unless {firing} {unless} ({own} {unless} {since_closing.compare(subject, alert, '<=')})"
+    return f"({expression}) {unless} ({quiet})"
 
 
 def _can_replace(plan: Plan, replacement: Alert, alert: Alert) -> bool:

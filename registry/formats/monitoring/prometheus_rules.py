@@ -9,9 +9,10 @@ from registry.design.alerts.routes import Plan
 
 from .holding import REGISTRY_DOWN, build_registry_down, hold_while_down
 from .observed_rules import describe_sources, list_observed_rules
-from .outages import build_expression
+from .outages import build_expression, yields_to_breaker
 from .proof_rules import list_proof_rules
 from .recorded_metrics import RECENT_FAILURES, build_recent_failures, list_error_ratios, list_recorded_metrics
+from .since_closing import list_copies
 from .subject import Subject
 from .variants import Variant, list_variants
 from .writing import dump_yaml, escape_template, format_comment
@@ -59,6 +60,9 @@ def _list_recording_rules(subject: Subject, variants: list[Variant]) -> list[dic
     for variant in variants:
         if any(alert.is_about_failures for alert in variant.alerts):
             expressions[RECENT_FAILURES] = build_recent_failures(subject)
+        for alert in variant.alerts:
+            if yields_to_breaker(variant.plan, alert):
+                expressions.update(list_copies(subject, alert))
     expressions[REGISTRY_DOWN] = build_registry_down(subject)
     # Prometheus requires different labels for rules of the same name.
     labels = {"integration": subject.slug}

@@ -4,9 +4,12 @@ import json
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
 from typing import Any, NamedTuple
 
-import yaml
+import re2
+
+from .alertmanager import REGISTRY
 
 Matcher = Sequence[str]
 """A label, an operator and a value."""
@@ -15,7 +18,7 @@ _SLUGS = re.compile(r"(?:[a-z0-9_-]|\[\.\])+(?:\|(?:[a-z0-9_-]|\[\.\])+)*")
 
 
 class UnknownPattern(Exception):
-    """Only Go understands this regular expression."""
+    """Go accepts this regular expression, but RE2 doesn't."""
 
 
 class LoadedRoute(NamedTuple):
@@ -30,36 +33,51 @@ class LoadedRoute(NamedTuple):
     has_quiet_hours: bool
 
 
-def parse_routes(configuration: str) -> dict[str, list[LoadedRoute]]:
+def parse_routes(configuration: dict[str, Any]) -> dict[str, list[LoadedRoute]]:
     """Return the routes by the slug of the integration that they are limited to. All others have the key ""."""
-    document = yaml.load(configuration, yaml.CSafeLoader)
-    with_destination = set()
-    for receiver in document["receivers"]:
+    with_destination, renamed = set(), {}
+    for receiver in configuration["receivers"]:
         if any(name.endswith("_configs") for name in receiver):
             with_destination.add(receiver["name"])
+        if _is_registry(receiver):
+            renamed[receiver["name"]] = REGISTRY
     routes_by_slug = defaultdict(list)
 
     def add(route: dict[str, Any], path: list[int], inherited_receiver: str, slugs: list[str]) -> None:
-        matchers = list(_read_matchers(route))
+        matchers = list(read_matchers(route))
         receiver = route.get("receiver") or inherited_receiver
         has_quiet_hours = bool(route.get("mute_time_intervals") or route.get("active_time_intervals"))
         continues = bool(route.get("continue"))
         slugs = _find_slugs(matchers) or slugs
+        name = renamed.get(receiver, receiver)
         for slug in slugs:
-            loaded = LoadedRoute(path, matchers, receiver, receiver in with_destination, continues, has_quiet_hours)
+            loaded = LoadedRoute(path, matchers, name, receiver in with_destination, continues, has_quiet_hours)
             routes_by_slug[slug].append(loaded)
         for position, child in enumerate(route.get("routes") or ()):
             add(child, [*path, position], receiver, slugs)
 
-    add(document["route"], [], "", [""])
+    add(configuration["route"], [], "", [""])
     return dict(routes_by_slug)
 
 
-def _read_matchers(route: dict[str, Any]) -> Iterator[Matcher]:
+def _is_registry(receiver: dict[str, Any]) -> bool:
+    urls = [webhook.get("url") or "" for webhook in receiver.get("webhook_configs") or ()]
+    return receiver["name"].rpartition("/")[2] == REGISTRY or any(url.endswith("/api/v1/alerts") for url in urls)
+
+
+def list_hidden_webhooks(configuration: dict[str, Any]) -> Iterator[str]:
+    """Yield the receivers that may be the registry under another name. Alertmanager hides their URLs since 0.26."""
+    for receiver in configuration["receivers"]:
+        for webhook in receiver.get("webhook_configs") or ():
+            if "authorization" in (webhook.get("http_config") or {}) and "://" not in (webhook.get("url") or ""):
+                yield receiver["name"]
+
+
+def read_matchers(route: dict[str, Any], prefix: str = "") -> Iterator[Matcher]:
     for field, operator in (("match", "="), ("match_re", "=~")):
-        for label, text in (route.get(field) or {}).items():
+        for label, text in (route.get(prefix + field) or {}).items():
             yield [str(label), operator, str(text)]
-    for line in route.get("matchers") or ():
+    for line in route.get(prefix + "matchers") or ():
         match = _MATCHER.fullmatch(line)
         if match is None:
             raise ValueError(line)
@@ -75,12 +93,18 @@ def _find_slugs(matchers: Iterable[Matcher]) -> list[str]:
     return []
 
 
-def find_routes(routes: Iterable[LoadedRoute], labels: Mapping[str, str]) -> list[LoadedRoute]:
-    """Return the routes at which an alert ends. Raises UnknownPattern."""
+def group_by_parent(routes: Iterable[LoadedRoute]) -> tuple[LoadedRoute, dict[tuple[int, ...], list[LoadedRoute]]]:
+    """Return the root, and the children of each path."""
     root, *others = sorted(routes, key=lambda route: route.path)
     children = defaultdict(list)
     for route in others:
         children[tuple(route.path[:-1])].append(route)
+    return root, children
+
+
+def find_routes(routes: Iterable[LoadedRoute], labels: Mapping[str, str]) -> list[LoadedRoute]:
+    """Return the routes at which an alert ends. Raises UnknownPattern."""
+    root, children = group_by_parent(routes)
 
     def descend(parent: LoadedRoute) -> list[LoadedRoute]:
         ends = []
@@ -103,11 +127,9 @@ def is_matched(matchers: Iterable[Matcher], labels: Mapping[str, str]) -> bool:
     return True
 
 
+@lru_cache(maxsize=4_096)
 def _match_pattern(pattern: str, text: str) -> bool:
-    # Python would misread a POSIX class, and could take very long for a repeated group with a repetition in it.
-    if "[:" in pattern or re.search(r"[*+}][^()]*\)+[*+{]", pattern):
-        raise UnknownPattern(pattern)
     try:
-        return re.fullmatch(pattern, text) is not None
-    except re.error:
-        raise UnknownPattern(pattern) from None
+        return re2.fullmatch(pattern, text) is not None
+    except re2.error:
+        raise UnknownPattern(f"The registry can't evaluate Alertmanager's pattern {pattern}.") from None

@@ -28,6 +28,11 @@ class RuleReading(models.Model):
     scrapes_registry = models.BooleanField(default=False)
     has_alertmanager = models.BooleanField(null=True)
     """Null if the server doesn't say, as Thanos and Mimir don't."""
+    external_labels = models.JSONField(default=dict, db_default={})
+    overwritten_label = models.TextField(blank=True, default="", db_default="")
+    """A label of the registry's metrics that the scrape job replaces with one of its target."""
+    overwritten_at = models.DateTimeField(null=True)
+    """When that was last seen."""
 
     class Meta:
         constraints = (models.UniqueConstraint(Coalesce("server", 0), name="rule_reading_once"),)
@@ -38,6 +43,8 @@ class LoadedRules(models.Model):
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
     content = models.JSONField()
     """A list of `registry.services.monitoring.alerting.evidence.RuleSet`."""
+    inputs = models.JSONField(default=list, db_default=[])
+    """A list of `registry.services.monitoring.alerting.evidence.Input`."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("integration", "reading"), name="loaded_rules_once"),)
@@ -54,6 +61,13 @@ class Alertmanager(ConnectedServer):
     """The routes that aren't limited to integrations."""
     silences = models.JSONField(default=list)
     """The matchers and the end of each active silence."""
+    inhibitions = models.JSONField(default=list, db_default=[])
+    """A list of `registry.formats.monitoring.inhibitions.Inhibition`."""
+    notification_counts = models.JSONField(default=list, db_default=[])
+    """A list of `registry.services.monitoring.alerting.notifications.Count`."""
+    hidden_webhooks = models.JSONField(default=list, db_default=[])
+    own_receivers = models.JSONField(default=list, db_default=[])
+    """The name, severities and environments of each receiver that can get alerts although no record names it."""
 
     class Meta:
         constraints = (models.CheckConstraint(condition=~Q(url=""), name="alertmanager_has_url"),)

@@ -20,6 +20,8 @@ REPEATED_WITHIN = timedelta(hours=24)
 """Alertmanager repeats alerts that are still firing, by default every four hours."""
 READING_LASTS = timedelta(minutes=3)
 """How long a reading of Prometheus or Alertmanager counts. There is one every 30 seconds."""
+UNRELATED_TO_RELEASES = (MISSING_DATA.alert,)
+"""The alerts that say nothing about a version."""
 
 
 def _build_firing_condition() -> Q:
@@ -42,8 +44,9 @@ class AlertQuerySet(models.QuerySet["Alert"]):
         return self.filter(is_reported=True)
 
     def against_releases(self) -> Self:
-        """Select the alerts that can roll a release back. Missing data says nothing about a version."""
-        return self.from_webhook().exclude(name=MISSING_DATA.alert)
+        """Select the alerts that can roll a release back. Outside production, a moved one doesn't."""
+        counts = Q(labeled_environment="") | Q(environment__is_production=True)
+        return self.from_webhook().filter(counts).exclude(name__in=UNRELATED_TO_RELEASES)
 
     def ended(self) -> Self:
         """Select alerts that are resolved, or no longer repeated."""
@@ -76,6 +79,13 @@ class Alert(models.Model):
     polled_at = models.DateTimeField(null=True)
     """When the registry last read it from Alertmanager."""
     silenced_until = models.DateTimeField(null=True)
+    is_inhibited = models.BooleanField(default=False, db_default=False)
+    labels = models.JSONField(default=dict, db_default={})
+    """Empty until it is read from Alertmanager."""
+    labeled_environment = models.TextField(blank=True, default="", db_default="")
+    """The environment in its label, if the registry has moved it to the one that has the trouble."""
+    returns_at = models.DateTimeField(null=True)
+    """If the trouble has spread to the environment that it was moved from: when it would have fired there."""
 
     objects = AlertQuerySet.as_manager()
 
@@ -95,6 +105,11 @@ class Alert(models.Model):
         )
 
     @property
+    def counts_from(self) -> datetime:
+        """Its start, for the releases of its environment."""
+        return self.returns_at or self.started_at
+
+    @property
     def heard_at(self) -> datetime:
         return max(self.seen_at, self.polled_at or self.seen_at)
 
@@ -111,6 +126,8 @@ class Alert(models.Model):
         """Say what is special about an alert that hasn't ended."""
         if not self.is_confirmed:
             return f"Last reported on {self.heard_at:%-d %B at %H:%M} UTC."
+        if self.is_inhibited and not self.is_silenced:
+            return "Another alert inhibits it."
         return f"Silenced until {self.silenced_until:%-d %B, %H:%M} UTC." if self.is_silenced else ""
 
     def is_explained_by(self, readings: Iterable[Reading]) -> bool:

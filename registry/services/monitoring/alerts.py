@@ -1,7 +1,7 @@
 """Stores the alerts that Alertmanager sends, or that are read from it."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 
 from django.db import transaction
@@ -12,8 +12,10 @@ from registry.access import permissions
 from registry.formats.monitoring.proof_rules import TEST_LABEL
 from registry.models import Alert, Alertmanager, AlertTest, Environment, Integration, Person
 from registry.models.monitoring.alerts import RETENTION
+from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import safeguard
+from registry.services.monitoring.alert_origins import origins
 from registry.support.errors import Conflict
 
 MAX_NAME_LENGTH = 300
@@ -35,6 +37,8 @@ class AlertReport:
     ended_at: datetime | None
     silenced_until: datetime | None = None
     test_id: str = ""
+    is_inhibited: bool = False
+    labels: dict[str, str] = field(default_factory=dict)
 
 
 def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
@@ -48,10 +52,26 @@ def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
         note_arrived_tests(alerts)
         rows = build_rows(alerts)
         save_rows(rows, "seen_at", "is_reported")
+    _roll_back(rows)
+    return len(rows)
+
+
+def review_moved() -> None:
+    """Follow the alerts that don't count in the environment of their label, because their trouble may spread."""
+    moved = Alert.objects.firing().exclude(labeled_environment="")
+    for key, integration_id in moved.values_list("pk", "integration"):
+        with transaction.atomic():
+            locks.lock_integration(integration_id)
+            if alert := moved.select_for_update(no_key=True).filter(pk=key).first():
+                origins.follow(alert)
+                alert.save(update_fields=("environment", "labeled_environment", "returns_at"))
+                _roll_back([alert])
+
+
+def _roll_back(rows: Sequence[Alert]) -> None:
     firing = Alert.objects.against_releases().firing().filter(pk__in=[row.pk for row in rows])
     for alert in firing.order_by("started_at"):
         safeguard.roll_back(alert)
-    return len(rows)
 
 
 @transaction.atomic
@@ -103,15 +123,20 @@ def build_rows(alerts: Sequence[AlertReport]) -> list[Alert]:
             ended_at=report.ended_at,
             seen_at=now,
             silenced_until=report.silenced_until,
+            is_inhibited=report.is_inhibited,
+            labels=report.labels,
         )
         for report in alerts
         if report.integration in integrations and not report.test_id
     }
     stored = Alert.objects.filter(integration__in=integrations.values(), fingerprint__in={key[1] for key in rows})
+    new_rows = dict(rows)
     for integration_id, fingerprint, started_at in stored.values_list("integration", "fingerprint", "started_at"):
-        if row := rows.get((integration_id, fingerprint, _round_down(started_at))):
+        if row := new_rows.pop((integration_id, fingerprint, _round_down(started_at)), None):
             row.started_at = started_at
             row.ended_at = row.ended_at and max(row.ended_at, started_at)
+    labels = {report.fingerprint: _to_single_line(report.environment, MAX_NAME_LENGTH) for report in alerts}
+    origins.assign([(row, labels[row.fingerprint]) for row in new_rows.values() if labels[row.fingerprint]])
     # Rows are always written in the same order, to avoid deadlocks between two reports.
     return [rows[key] for key in sorted(rows)]
 
@@ -121,7 +146,7 @@ def save_rows(rows: Sequence[Alert], *further_fields: str) -> None:
         rows,
         update_conflicts=True,
         unique_fields=("integration", "fingerprint", "started_at"),
-        update_fields=("environment", "name", "severity", "summary", "ended_at", *further_fields),
+        update_fields=("name", "severity", "summary", "ended_at", *further_fields),
     )
     _end_other_starts(rows)
 

@@ -83,6 +83,12 @@ def load_subjects(integration_ids: Iterable[int]) -> dict[str, Subject]:
     return {subject.slug: subject for subject in _read_subjects(revisions, is_streamed=False)}
 
 
+def iter_alerting_metrics() -> Iterator[tuple[str, str]]:
+    """Yield the integration's slug and the name of each served metric that has a condition."""
+    for slug, metrics in _select_revisions().values_list("integration__slug", "document__monitoring__metrics"):
+        yield from ((slug, metric.get("name") or "") for metric in metrics or () if metric.get("condition"))
+
+
 def _read_subjects(revisions: Any, *, is_streamed: bool = True) -> Iterator[Subject]:
     environments = load_environments()
     follows_0_4 = Compatibility.is_on()

@@ -9,7 +9,8 @@ from registry.design.alerts.signals import CUSTOM, REFUSED_CALLS
 from registry.models import Environment, Integration
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting.evidence import load_evidence
-from registry.services.monitoring.alerting.states import AlertState, State, check_alerts
+from registry.services.monitoring.alerting.states import AlertState, check_alerts
+from registry.services.monitoring.alerting.verdicts import State
 from registry.services.monitoring.outages import Outage
 
 PAGERS = ("pagerduty:", "webhook:")
@@ -18,7 +19,7 @@ _WORDS = {
     State.NOT_LOADED: "Alerts are not loaded",
     State.OUTDATED: "Alerts are outdated",
     State.NOT_KNOWN: "Paging is not confirmed",
-    State.LOADED: "Alerts are silenced",
+    State.NOT_DELIVERED: "Notifications fail",
 }
 
 
@@ -33,13 +34,20 @@ def load_states(integration: Integration, environment: Environment) -> list[Aler
 
 def explain_doubt(states: Iterable[AlertState]) -> str:
     """Say in a few words why not every signed page would arrive. Empty if each would."""
-    has_pagers = False
+    has_pagers = has_input = False
     for state in states:
         pagers = {receiver for receiver in state.signed_receivers if receiver.startswith(PAGERS)}
-        if not pagers <= set(state.confirmed_receivers):
-            return _WORDS[state.verdict.state]
         has_pagers = has_pagers or bool(pagers)
-    return "" if has_pagers else "Nobody is paged"
+        # A check that nobody started doesn't keep the breaker from paging.
+        if not pagers or state.verdict.state == State.NO_INPUT:
+            continue
+        has_input = True
+        if not pagers <= set(state.confirmed_receivers):
+            muted = "Alerts are silenced" if state.routing.silenced_until else "Alerts are inhibited"
+            return muted if state.routing.muting else _WORDS[state.verdict.state]
+    if not has_pagers:
+        return "Nobody is paged"
+    return "" if has_input else "Alerts have no input"
 
 
 def explain_doubt_in_outage(integration: Integration, outage: Outage) -> str:

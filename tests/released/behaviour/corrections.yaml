@@ -244,3 +244,18 @@
   test: tests/overviews/test_protocol_claims.py::test_a_review_gives_only_calls_a_worst_case
   wrong_until: 0.9.0
   differences: []
+
+- reason: Alerts on errors and latency stayed off after a breaker closed, although the later calls broke their threshold.
+  test: tests/registry/formats/monitoring/test_outages.py::test_after_a_breaker_closes_only_the_calls_since_then_count
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: An alert with an overwritten label failed the release check of another environment, and rolled it back.
+  test: tests/alerting/test_origins.py::test_every_kind_of_alert_counts_where_its_trouble_is
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: An alert held while it was inhibited, silenced by an external label, or refused by its receiver.
+  test: tests/alerting/test_company_servers.py::test_an_inhibited_alert_is_not_met
+  wrong_until: 0.9.0
+  differences: []

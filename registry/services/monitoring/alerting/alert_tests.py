@@ -2,6 +2,7 @@
 
 import secrets
 from dataclasses import dataclass
+from itertools import product
 
 from django.db import transaction
 from django.utils import timezone
@@ -13,8 +14,10 @@ from registry.models.monitoring.alerting import TEST_DURATION
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.monitoring import designs
-from registry.services.monitoring.alerting.evidence import load_evidence
-from registry.services.monitoring.alerting.states import AlertState, State, check_alerts, check_routing
+from registry.services.monitoring.alerting.evidence import AlertEvidence, load_evidence
+from registry.services.monitoring.alerting.routing import check_routing
+from registry.services.monitoring.alerting.states import AlertState, check_alerts
+from registry.services.monitoring.alerting.verdicts import LOADED, State
 from registry.support.errors import Conflict
 
 
@@ -25,6 +28,8 @@ class PlannedTest:
     receivers: list[str]
     doubt: str
     """Why the receivers are only those of the record."""
+    held_back: list[str]
+    """The real alerts that the test would inhibit."""
 
 
 def plan(integration: Integration, key: str) -> PlannedTest:
@@ -34,26 +39,36 @@ def plan(integration: Integration, key: str) -> PlannedTest:
         raise Conflict("This integration has no alerts in production.", "Approve a version with an alert route.")
     environment = Environment.objects.get(slug=subject.production)
     evidence, now = load_evidence([integration.pk], environment)[integration.pk], timezone.now()
-    states = [state for state in check_alerts(subject, environment, evidence, now) if can_be_tested(state)]
-    state = next((state for state in states if state.alert.key == key), None)
+    states = check_alerts(subject, environment, evidence, now)
+    state = next((state for state in states if state.alert.key == key and can_be_tested(state)), None)
     if state is None:
         raise Conflict("This alert is not loaded, or has no receiver.", "See its state on the list of alerts.")
     test_id = secrets.token_hex(3)
     # Alerts are grouped by their environment. With the real one, a test could join or resolve a real incident.
     labels = state.variant.build_alert_labels(state.alert)
     labels |= {"environment": f"{environment.slug} (test {test_id})", TEST_LABEL: test_id}
-    routing = check_routing(labels | {"alertname": TEST_ALERT}, state.signed_receivers, evidence, now)
-    if routing.verdict.state == State.NOT_KNOWN:
-        return PlannedTest(state.alert.label, labels, state.signed_receivers, routing.verdict.reason)
-    if routing.silenced_until or not routing.receivers:
-        raise Conflict("Alertmanager would send this test to nobody.", "Check its silences and routes.")
-    return PlannedTest(state.alert.label, labels, list(routing.receivers), "")
+    arriving = evidence.external_labels | labels | {"alertname": TEST_ALERT}
+    routing = check_routing(arriving, state.signed_receivers, evidence, now)
+    if routing.verdict.state == State.NOT_KNOWN and not routing.receivers:
+        return PlannedTest(state.alert.label, labels, state.signed_receivers, routing.verdict.reason, [])
+    if routing.muting or not routing.receivers:
+        raise Conflict("Alertmanager would send this test to nobody.", "Check its silences, inhibitions and routes.")
+    held_back = [other.alert.label for other in states if _would_inhibit(arriving, other, evidence)]
+    return PlannedTest(state.alert.label, labels, list(routing.receivers), "", held_back)
+
+
+def _would_inhibit(test_labels: dict[str, str], state: AlertState, evidence: AlertEvidence) -> bool:
+    pairs = product(evidence.inhibitions, state.label_sets)
+    return bool(state.routing.receivers) and any(rule.holds_back(labels, by=test_labels) for rule, labels in pairs)
 
 
 def can_be_tested(state: AlertState) -> bool:
-    if not state.signed_receivers or state.variant.environment or state.routing.silenced_until:
+    """A test brings its own input, and shows whether failed notifications work again."""
+    if not state.signed_receivers or state.variant.environment or state.routing.muting:
         return False
-    return bool(state.confirmed_receivers) or state.verdict.state == State.NOT_KNOWN
+    if state.rule == LOADED:
+        return bool(state.routing.receivers) or state.routing.verdict.state == State.NOT_KNOWN
+    return state.verdict.state == State.NOT_KNOWN
 
 
 @transaction.atomic

@@ -1,7 +1,8 @@
-"""Reads an Alertmanager's routes, silences and alerts. It takes three requests, for any number of integrations."""
+"""Reads an Alertmanager's routes, silences, alerts and counters: four requests, for any number of integrations."""
 
 import time
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -11,12 +12,15 @@ from django.db.models import F
 from django.db.models.functions import Greatest
 from django.utils import timezone
 
+from registry.formats.monitoring.inhibitions import parse_inhibitions
 from registry.formats.monitoring.proof_rules import TEST_LABEL
-from registry.formats.monitoring.routing_tree import LoadedRoute, parse_routes
+from registry.formats.monitoring.routing_tree import LoadedRoute, UnknownPattern, list_hidden_webhooks, parse_routes
 from registry.models import Alert, Alertmanager, LoadedRoutes
 from registry.services import promql
 from registry.services.monitoring import alerts
 from registry.services.monitoring.alerting.evidence import replace_contents
+from registry.services.monitoring.alerting.notifications import Count, count_notifications
+from registry.services.monitoring.alerting.set_up import list_own_receivers
 from registry.services.monitoring.alerts import AlertReport
 from registry.services.server_readings import list_answering
 
@@ -33,6 +37,7 @@ class Snapshot:
     routes: dict[str, list[LoadedRoute]]
     silences: list[tuple[list[list[str]], str]]
     alerts: list[AlertReport]
+    further_columns: dict[str, object] = field(default_factory=dict)
 
 
 def list_server_ids() -> list[int]:
@@ -44,8 +49,8 @@ def read(server_id: int) -> None:
     if server is None:
         return
     try:
-        snapshot = _fetch(promql.Client(server, time.time()))
-    except promql.ServerError as error:
+        snapshot = _fetch(server)
+    except (promql.ServerError, UnknownPattern) as error:
         _update(server, problem=str(error)[:500])
     except (*promql.MALFORMED, yaml.YAMLError):
         _update(server, problem=_NOT_ALERTMANAGER)
@@ -56,9 +61,9 @@ def read(server_id: int) -> None:
 @transaction.atomic
 def store(server: Alertmanager, snapshot: Snapshot) -> None:
     alerts.lock_alerts()
-    columns = {"common_routes": snapshot.routes[""], "silences": snapshot.silences}
+    columns = {"common_routes": snapshot.routes[""], "silences": snapshot.silences, **snapshot.further_columns}
     if _update(server, read_at=snapshot.taken_at, problem="", **columns):
-        replace_contents(LoadedRoutes, snapshot.routes, alertmanager=server)
+        replace_contents(LoadedRoutes, {"alertmanager": server}, content=snapshot.routes)
         _store_alerts(snapshot)
         _end_absent_alerts(server, snapshot)
 
@@ -68,19 +73,33 @@ def _update(server: Alertmanager, **columns: object) -> bool:
     return bool(Alertmanager.objects.filter(pk=server.pk, changed_at=server.changed_at).update(**columns))
 
 
-def _fetch(client: promql.Client) -> Snapshot:
-    taken_at = timezone.now()
-    firing = list(client.fetch("/api/v2/alerts?filter=integration!%3D%22%22"))
+def _fetch(server: Alertmanager) -> Snapshot:
+    client, taken_at = promql.Client(server, time.time()), timezone.now()
+    # Other people's alerts can inhibit those of integrations.
+    firing = list(client.fetch("/api/v2/alerts"))
+    for alert in firing:
+        alert["labels"] = {name: text.replace("\x00", "") for name, text in alert["labels"].items()}
     silences = [silence for silence in client.fetch("/api/v2/silences") if silence["status"]["state"] == "active"]
-    # Asked last, so that a restart between the requests is noticed.
+    # Asked after them, so that a restart between the requests is noticed.
     status = client.fetch("/api/v2/status")
     silence_ends = {silence["id"]: datetime.fromisoformat(silence["endsAt"]) for silence in silences}
+    configuration = yaml.load(status["config"]["original"], yaml.CSafeLoader)
+    routes = parse_routes(configuration)
+    columns: dict[str, object] = {
+        "inhibitions": parse_inhibitions(configuration, [alert["labels"] for alert in firing]),
+        "hidden_webhooks": list(list_hidden_webhooks(configuration)),
+        "own_receivers": list_own_receivers(routes, server.environment),
+    }
+    with suppress(promql.ServerError):  # A proxy may only pass the API on.
+        metrics, earlier = client.fetch_text("/metrics"), map(Count._make, server.notification_counts)
+        columns["notification_counts"] = count_notifications(metrics, earlier, configuration["route"], time.time())
     return Snapshot(
         taken_at,
         datetime.fromisoformat(status["uptime"]),
-        parse_routes(status["config"]["original"]),
+        routes,
         [([*map(_parse_matcher, silence["matchers"])], silence["endsAt"]) for silence in silences],
-        [_parse_alert(alert, silence_ends) for alert in firing],
+        [_parse_alert(alert, silence_ends) for alert in firing if alert["labels"].get("integration")],
+        columns,
     )
 
 
@@ -102,6 +121,8 @@ def _parse_alert(alert: dict[str, Any], silence_ends: dict[str, datetime]) -> Al
         ended_at=None,
         silenced_until=max(ends, default=None),
         test_id=labels.get(TEST_LABEL, ""),
+        is_inhibited=bool(alert["status"].get("inhibitedBy")),
+        labels=labels,
     )
 
 
@@ -114,7 +135,7 @@ def _store_alerts(snapshot: Snapshot) -> None:
     rows = [row for row in rows if row.fingerprint not in ended_fingerprints]
     for row in rows:
         row.is_reported, row.polled_at = False, snapshot.taken_at
-    alerts.save_rows(rows, "polled_at", "silenced_until")
+    alerts.save_rows(rows, "polled_at", "silenced_until", "is_inhibited", "labels")
 
 
 def _end_absent_alerts(server: Alertmanager, snapshot: Snapshot) -> None:

@@ -1,28 +1,36 @@
-"""Reads which rules a Prometheus evaluates. It takes four requests, for any number of integrations."""
+"""Reads which rules a Prometheus evaluates. It takes seven requests, for any number of integrations."""
 
 import re
 import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping
+from datetime import datetime
 from functools import partial
 from typing import Any
 
+import yaml
 from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
 from registry.design.alerts.signals import SYNTHETIC_CHECK
 from registry.formats.monitoring.holding import REGISTRY_DOWN, REGISTRY_UP
+from registry.formats.monitoring.inputs import INSTANCES
 from registry.formats.monitoring.proof_rules import LOADED_RULES, PROOF_LABELS, hash_outline, hash_telemetry
 from registry.models import LoadedRules, RuleReading, TelemetryServer
 from registry.services import promql
 from registry.services.monitoring import designs
-from registry.services.monitoring.alerting.evidence import RuleSet, replace_contents
+from registry.services.monitoring.alerting.evidence import Input, RuleSet, replace_contents
+from registry.services.monitoring.alerting.input_reading import add_lost, fetch_inputs
 from registry.telemetry.readings import Series
 
 FROM_SETTINGS = 0
 """Stands for the Prometheus that PROMETHEUS_URL names."""
 UNKNOWN_RULES = RuleSet("", False, "", [], False, False, [])
+DISCOVERY_S = 30
+"""After a reload, Prometheus takes some seconds to find its Alertmanager again."""
+_KEPT_LABELS = {"environment": "registry_releases_served", "integration": INSTANCES}
+"""The labels that a scrape job must not replace, each with a metric that has it."""
 _MATCHER = re.compile(r'(\w+)\s*(?:=~|!~|!=|=)\s*"(?:[^"\\]|\\.)*"')
 
 
@@ -37,33 +45,42 @@ def read(server_id: int) -> None:
     if server is None and server_id != FROM_SETTINGS:
         return
     try:
-        rule_sets, columns = _fetch(server)
+        rule_sets, inputs, columns = _fetch(server)
     except (promql.ServerError, promql.QueryError) as error:
-        rule_sets, columns = None, {"problem": str(error)[:500]}
+        rule_sets, inputs, columns = None, {}, {"problem": str(error)[:500]}
     with transaction.atomic():
         # Someone may have changed the connection meanwhile.
         if server and not servers.select_for_update(no_key=True).filter(changed_at=server.changed_at):
             return
         reading, _ = RuleReading.objects.update_or_create(server=server, defaults=columns)
         if rule_sets is not None:
-            replace_contents(LoadedRules, rule_sets, reading=reading)
+            stored = dict(LoadedRules.objects.filter(reading=reading).values_list("integration__slug", "inputs"))
+            all_inputs = {slug: add_lost(present, stored.get(slug, ())) for slug, present in inputs.items()}
+            replace_contents(LoadedRules, {"reading": reading}, content=rule_sets, inputs=all_inputs)
 
 
-def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], dict[str, Any]]:
+def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], dict[str, set[Input]], dict[str, Any]]:
     query: Callable[[str], list[Series]] = partial(promql.query_prometheus, timeout_s=promql.QUERY_TIMEOUT_S)
     fetch: Callable[[str], Any] = promql.fetch_from_prometheus
     if server:
         client = promql.Client(server, time.time())
         query, fetch = client.query, client.fetch
     series = query(_build_query(server.label_filter if server else ""))
-    columns = {
+    external_labels, names_alertmanager = _fetch_configuration(fetch)
+    columns: dict[str, Any] = {
         "read_at": timezone.now(),
         "problem": "",
         "scrapes_registry": bool(query(f"max({REGISTRY_UP})")),
         "has_alertmanager": _has_alertmanager(fetch),
+        "external_labels": external_labels,
+        "overwritten_label": _find_overwritten_label(query),
     }
+    if columns["overwritten_label"]:
+        columns["overwritten_at"] = columns["read_at"]
+    if columns["has_alertmanager"] is False and names_alertmanager and _has_just_reloaded(fetch):
+        del columns["has_alertmanager"]  # The last answer stays.
     outlines, old_groups = _fetch_alert_rules(fetch)
-    if outlines is not None and columns["has_alertmanager"]:
+    if outlines is not None and columns.get("has_alertmanager", True):
         # This server evaluates rules, and the series of removed ones linger. Further labels come from another server.
         series = [
             sample for sample in series if sample[0].get("integration") in outlines or sample[0].keys() - PROOF_LABELS
@@ -71,7 +88,33 @@ def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], di
     rule_sets = _parse_rule_sets(series, server.environment.slug if server else "", outlines or {})
     for slug in old_groups:
         rule_sets.setdefault(slug, [UNKNOWN_RULES])
-    return rule_sets, columns | {"has_rules": bool(rule_sets)}
+    inputs = fetch_inputs(query, rule_sets, external_labels.get("environment", "")) if rule_sets else {}
+    return rule_sets, inputs, columns | {"has_rules": bool(rule_sets)}
+
+
+def _fetch_configuration(fetch: Callable[[str], Any]) -> tuple[dict[str, str], bool]:
+    """Return the labels that the server adds to alerts, and whether it names an Alertmanager. Only Prometheus says."""
+    try:
+        configuration = yaml.load(fetch("/api/v1/status/config")["data"]["yaml"], yaml.CBaseLoader)  # noqa: S506
+        external_labels = dict(configuration["global"].get("external_labels", {}))
+        return external_labels, "alertmanagers" in configuration.get("alerting", {})
+    except (promql.ServerError, yaml.YAMLError, *promql.MALFORMED):
+        return {}, False
+
+
+def _has_just_reloaded(fetch: Callable[[str], Any]) -> bool:
+    try:
+        reloaded_at = datetime.fromisoformat(fetch("/api/v1/status/runtimeinfo")["data"]["lastConfigTime"])
+    except (promql.ServerError, *promql.MALFORMED):
+        return False
+    return abs(time.time() - reloaded_at.timestamp()) < DISCOVERY_S
+
+
+def _find_overwritten_label(query: Callable[[str], list[Series]]) -> str:
+    """Without `honor_labels`, Prometheus renames a label of a metric if the target has one of that name."""
+    parts = [f'count by (__name__) ({metric}{{exported_{label}!=""}})' for label, metric in _KEPT_LABELS.items()]
+    metrics = {labels.get("__name__") for labels, _ in query(" or ".join(parts))}
+    return next((label for label, metric in _KEPT_LABELS.items() if metric in metrics), "")
 
 
 def _fetch_alert_rules(fetch: Callable[[str], Any]) -> tuple[dict[str, set[str]] | None, set[str]]:

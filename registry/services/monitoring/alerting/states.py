@@ -1,49 +1,22 @@
 """Whether each signed alert would reach its receivers. It reads neither the database nor the clock."""
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 from datetime import datetime
-from enum import StrEnum
-from typing import NamedTuple
 
 from registry.design.alerts.listing import Alert
-from registry.design.alerts.routes import can_page_in, format_receivers
+from registry.design.alerts.routes import can_page_in
 from registry.design.alerts.signals import CUSTOM
-from registry.formats.monitoring.alertmanager import REGISTRY
-from registry.formats.monitoring.routing_tree import UnknownPattern, find_routes, is_matched
+from registry.formats.monitoring.inputs import list_inputs
 from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.variants import Variant, list_variants, select_variants
 from registry.models import Environment
-from registry.services.monitoring.alerting.evidence import AlertEvidence, RuleSet
+from registry.services.monitoring.alerting.evidence import AlertEvidence, Input, RuleSet
+from registry.services.monitoring.alerting.routing import Routing, check_routing
+from registry.services.monitoring.alerting.verdicts import LOADED, State, Verdict
 from registry.services.server_readings import explain_unread
 
-
-class State(StrEnum):
-    """The worst comes first."""
-
-    NOT_LOADED = "not loaded"
-    OUTDATED = "outdated"
-    NOT_KNOWN = "not known"
-    LOADED = "loaded"
-
-
-class Verdict(NamedTuple):
-    state: State
-    reason: str = ""
-    is_installation_wide: bool = False
-    was_set_up: bool = True
-
-
-LOADED = Verdict(State.LOADED)
-
-
-@dataclass(frozen=True, slots=True)
-class Routing:
-    """What Alertmanager does with an alert."""
-
-    verdict: Verdict
-    receivers: tuple[str, ...] = ()
-    silenced_until: datetime | None = None
+OVERWRITTEN = "Prometheus overwrites the registry's label “{}”. Add honor_labels: true to its scrape job."
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,21 +25,29 @@ class AlertState:
     variant: Variant
     signed_receivers: list[str]
     rule: Verdict
+    input: Verdict
     routing: Routing
+    label_sets: list[dict[str, str]]
+    """The labels with which it would arrive at Alertmanager, for each contract."""
     read_at: datetime | None
 
     @property
     def verdict(self) -> Verdict:
-        if not self.signed_receivers:
-            return self.rule
-        return min(self.rule, self.routing.verdict, key=lambda verdict: list(State).index(verdict.state))
+        return self._find_worst(self.routing.verdict if self.signed_receivers else LOADED)
+
+    @property
+    def rollback_verdict(self) -> Verdict:
+        return self._find_worst(self.routing.to_registry) if self.rule.was_set_up else self.rule
+
+    def _find_worst(self, way: Verdict) -> Verdict:
+        return min(self.rule, self.input, way, key=lambda verdict: verdict.rank)
 
     @property
     def confirmed_receivers(self) -> tuple[str, ...]:
         """The receivers that are known to get it now."""
-        if self.rule.state != State.LOADED or self.routing.silenced_until:
+        if self.rule != LOADED or self.input != LOADED or self.routing.muting:
             return ()
-        return self.routing.receivers
+        return tuple(name for name in self.routing.receivers if name not in self.routing.failing_receivers)
 
 
 def check_alerts(
@@ -75,6 +56,9 @@ def check_alerts(
     can_page = can_page_in(environment, subject.environments)
     servers = (evidence.servers.prometheus, evidence.servers.alertmanager)
     read_at = min((server.read_at for server in servers if server and server.read_at), default=None)
+    # A series without a known environment follows production.
+    places = (environment.slug, "") if can_page else (environment.slug,)
+    inputs = [series for series in evidence.inputs if series.environment in places]
     states = []
     for variant in select_variants(list_variants(subject), environment.slug):
         for alert in variant.alerts:
@@ -83,9 +67,57 @@ def check_alerts(
             receivers = variant.plan.list_receivers(alert, can_page=can_page)
             labels = variant.build_alert_labels(alert) | {"alertname": alert.name, "environment": environment.slug}
             rule = _check_rule(variant, alert, environment, evidence, now)
-            routing = check_routing(labels, receivers, evidence, now)
-            states.append(AlertState(alert, variant, receivers, rule, routing, read_at))
+            contracts = _list_fed_contracts(alert, inputs)
+            fed = LOADED if contracts or rule != LOADED else _explain_missing_input(alert, inputs)
+            label_sets = [evidence.external_labels | {"contract": name} | labels for name in contracts or [""]]
+            routings = _list_routings(label_sets, receivers, evidence, now)
+            worst = min(
+                routings, key=lambda routing: (not routing.muting, routing.verdict.rank, routing.to_registry.rank)
+            )
+            states.append(AlertState(alert, variant, receivers, rule, fed, worst, label_sets, read_at))
     return states
+
+
+def _list_fed_contracts(alert: Alert, inputs: list[Input]) -> list[str]:
+    """Return the contracts for which the rule has input. A series without a contract gives ""."""
+    present = [series for series in inputs if series.is_present]
+    contracts = set()
+    for names in list_inputs(alert):
+        if set(names) <= {series.metric for series in present}:
+            contracts |= {series.contract for series in present if series.metric == names[0]}
+    if contracts and alert.is_about_budget:
+        return [""]
+    return sorted(name for name in contracts if dict(alert.scope).get("contract", name) == name)
+
+
+def _explain_missing_input(alert: Alert, inputs: list[Input]) -> Verdict:
+    names = {names[0] for names in list_inputs(alert)}
+    had_input = any(series.metric in names for series in inputs)
+    return Verdict(State.NO_INPUT, "Prometheus has no data for the rule, so it can't fire.", was_set_up=had_input)
+
+
+def _list_routings(
+    label_sets: list[dict[str, str]], signed: list[str], evidence: AlertEvidence, now: datetime
+) -> Iterator[Routing]:
+    """What Alertmanager says of a firing alert replaces the prediction for its contract."""
+    identity = ("alertname", "metric", "severity", "rollout")
+    for labels in label_sets:
+        is_firing = False
+        for seen in evidence.seen_alerts:
+            if any(seen.labels.get(name) != labels.get(name) for name in identity):
+                continue
+            if labels["contract"] and seen.labels.get("contract", "") not in ("", labels["contract"]):
+                continue
+            routing = check_routing(seen.labels, signed, evidence, now)
+            if seen.ended_at is None:
+                is_firing = True
+                inhibited_by = (routing.inhibited_by or "another alert") if seen.is_inhibited else ""
+                silenced_until = seen.silenced_until or routing.silenced_until
+                yield replace(routing, silenced_until=silenced_until, inhibited_by=inhibited_by)
+            elif routing.silenced_until:
+                yield routing
+        if not is_firing:
+            yield check_routing(labels, signed, evidence, now)
 
 
 def count_unsigned_alerts(states: list[AlertState], environment: Environment, evidence: AlertEvidence) -> int:
@@ -114,6 +146,8 @@ def _check_rule(
     rule_sets = _select_rule_sets(evidence, environment)
     if not rule_sets:
         return Verdict(State.NOT_LOADED, "Prometheus has no rules of this integration.", was_set_up=evidence.had_rules)
+    if prometheus.overwritten_label and alert.signal is not CUSTOM:
+        return Verdict(State.NOT_LOADED, OVERWRITTEN.format(prometheus.overwritten_label), is_installation_wide=True)
     first = rule_sets[0]
     if not first.hashes:
         return Verdict(State.NOT_KNOWN, "Prometheus has rules from before the upgrade, which don't say their version.")
@@ -136,33 +170,3 @@ def _check_rule(
             is_installation_wide=True,
         )
     return LOADED
-
-
-def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertEvidence, now: datetime) -> Routing:
-    alertmanager = evidence.servers.alertmanager
-    if reason := explain_unread("Alertmanager", alertmanager, now):
-        return Routing(Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=alertmanager is not None))
-    assert alertmanager is not None
-    try:
-        routes = find_routes(evidence.routes, labels)
-        ends = [datetime.fromisoformat(end) for matchers, end in alertmanager.silences if is_matched(matchers, labels)]
-    except UnknownPattern as error:
-        return Routing(Verdict(State.NOT_KNOWN, f"The registry can't evaluate Alertmanager's pattern {error}."))
-    by_receiver = {_remove_namespace(route.receiver, signed): route for route in routes if route.receiver != REGISTRY}
-    receivers = tuple(sorted(name for name, route in by_receiver.items() if route.has_destination))
-    verdict = LOADED
-    if missing := [name for name in signed if name not in by_receiver]:
-        state = State.OUTDATED if evidence.own_routes else State.NOT_LOADED
-        instead = f", but to {format_receivers(receivers)}" if receivers else ""
-        reason = f"Alertmanager doesn't route an alert to {format_receivers(missing)}{instead}."
-        verdict = Verdict(state, reason, was_set_up=evidence.had_routes)
-    elif empty := [name for name in signed if name not in receivers]:
-        verdict = Verdict(State.NOT_LOADED, f"Alertmanager lacks the secret or server for {format_receivers(empty)}.")
-    elif any(by_receiver[name].has_quiet_hours for name in signed):
-        verdict = Verdict(State.NOT_KNOWN, "Alertmanager mutes its route at certain times.")
-    return Routing(verdict, receivers, max((end for end in ends if end > now), default=None))
-
-
-def _remove_namespace(receiver: str, signed: list[str]) -> str:
-    """The Prometheus Operator puts a namespace and a resource before each name."""
-    return next((name for name in signed if receiver.endswith(f"/{name}")), receiver)

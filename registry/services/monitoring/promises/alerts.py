@@ -1,70 +1,99 @@
-"""Whether the signed alerts would reach their receivers."""
+"""Whether the signed alerts would reach their receivers, and the registry if they are to roll a release back."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime
-from functools import partial
 
-from registry.design.alerts.listing import Alert
 from registry.design.alerts.routes import format_receivers
-from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
-from registry.services.monitoring.alerting import states
+from registry.models.monitoring.alerts import UNRELATED_TO_RELEASES
+from registry.services.live.safeguard import CRITICAL
+from registry.services.monitoring.alerting import verdicts
+from registry.services.monitoring.alerting.states import AlertState
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.support.page_paths import build_path
 
-STATES = {
-    states.State.LOADED: State.HOLDS,
-    states.State.OUTDATED: State.FAILS,
-    states.State.NOT_LOADED: State.FAILS,
-    states.State.NOT_KNOWN: State.NOT_KNOWN,
-}
+SOURCE = "Prometheus and Alertmanager"
+POINTERS = {Kind.ALERT: "monitoring.alert_routes", Kind.ROLLBACK: "monitoring.roll_back_on_alert"}
+TITLES = {Kind.ALERT: "Alerts wouldn't arrive as signed", Kind.ROLLBACK: "The automatic rollback wouldn't start"}
 
 
 def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
-    details = Step("See the alerts", evidence.build_path("integration-alerts"))
-    update = Step("Update the rules", build_path("alerts-set-up") + "#load")
-    steps = {State.HOLDS: details, State.FAILS: update}
     stated_names = {metric.name for metric in record.monitoring.metrics}
-    promise = partial(Promise, Kind.ALERT, "monitoring.alert_routes", source="Prometheus and Alertmanager")
     for alert_state in evidence.alerts:
-        alert, verdict, receivers = alert_state.alert, alert_state.verdict, alert_state.signed_receivers
+        alert, receivers = alert_state.alert, alert_state.signed_receivers
         if not receivers and alert.metric not in stated_names:
             continue
-        state, text = STATES[verdict.state], verdict.reason.removesuffix(".")
-        if state == State.FAILS and not verdict.was_set_up:
-            state = State.NOT_SET_UP
-        step = steps.get(state, Step("Set up alerts", build_path("alerts-set-up")))
-        if state == State.HOLDS and alert_state.routing.silenced_until:
-            state, text = State.FAILS, f"Silenced until {alert_state.routing.silenced_until:%-d %B, %H:%M} UTC"
-        elif state == State.HOLDS and not receivers:
-            state, text = State.NOT_SET_UP, "The design names no receiver"
-        elif state == State.HOLDS and (source := _name_missing_source(alert, evidence)):
-            state, text = State.NOT_KNOWN, f"Loaded, but it can't fire while {source}"
-        title = ""
-        if state == State.FAILS and not verdict.is_installation_wide:
-            title = "Alerts wouldn't arrive as signed"
-        elif verdict.is_installation_wide and verdict.was_set_up:
-            title = text
         sentence = f"“{alert.label}” alerts {format_receivers(receivers)}"
-        yield promise(
-            sentence,
-            state,
-            text,
-            step,
-            observed_at=alert_state.read_at,
-            title=title,
-            is_installation_wide=verdict.is_installation_wide,
-        )
-    if evidence.unsigned_alerts and all(alert_state.rule == states.LOADED for alert_state in evidence.alerts):
+        promise = _judge(Kind.ALERT, sentence, alert_state.verdict, alert_state, evidence)
+        others = [name for name in alert_state.confirmed_receivers if name not in receivers]
+        if not receivers and alert_state.rule.was_set_up:
+            text = "The design names no receiver" + (f", but it goes to {format_receivers(others)}" if others else "")
+            promise = Promise(Kind.ALERT, promise.pointer, sentence, State.NOT_SET_UP, text, _link_alerts(evidence))
+        elif promise.state == State.HOLDS and others:
+            promise = replace(promise, evidence=f"Also sent to {format_receivers(others)}")
+        yield promise
+    routed = [alert_state for alert_state in evidence.alerts if alert_state.signed_receivers]
+    if evidence.unsigned_alerts and all(alert_state.rule == verdicts.LOADED for alert_state in routed):
         text = f"Prometheus still has {format_count(evidence.unsigned_alerts, 'alert')} of another version"
-        yield promise("Only the signed alerts fire", State.FAILS, text, update, observed_at=evidence.alerts[0].read_at)
+        sentence, read_at = "Only the signed alerts fire", evidence.alerts[0].read_at
+        yield Promise(Kind.ALERT, POINTERS[Kind.ALERT], sentence, State.FAILS, text, _link_update(), SOURCE, read_at)
 
 
-def _name_missing_source(alert: Alert, evidence: Evidence) -> str:
-    if alert.signal is SYNTHETIC_CHECK:
-        return "" if evidence.checks else "no check runs"
-    if alert.is_about_calls or alert.signal is SIGNALS["circuit_open"]:
-        return "" if evidence.readings or evidence.called_contracts else "no calls are reported"
-    return ""
+def check_rollback(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    if not record.monitoring.roll_back_on_alert:
+        return
+    sentence = "A critical alert rolls back a new release"
+    critical = [alert_state for alert_state in evidence.alerts if alert_state.alert.severity == CRITICAL]
+    critical = [alert_state for alert_state in critical if alert_state.alert.name not in UNRELATED_TO_RELEASES]
+    with_input = [alert_state for alert_state in critical if alert_state.input == verdicts.LOADED]
+    promises = [
+        _judge(Kind.ROLLBACK, sentence, alert_state.rollback_verdict, alert_state, evidence)
+        for alert_state in with_input or critical
+    ]
+    if promises:
+        yield min(promises, key=lambda promise: list(State).index(promise.state))
+    else:
+        text = "No signed alert would start it"
+        yield Promise(Kind.ROLLBACK, POINTERS[Kind.ROLLBACK], sentence, State.NOT_SET_UP, text, _link_alerts(evidence))
+
+
+def _judge(kind: Kind, sentence: str, verdict: verdicts.Verdict, alert: AlertState, evidence: Evidence) -> Promise:
+    text, is_shared, step = verdict.reason.removesuffix("."), verdict.is_installation_wide, _link_alerts(evidence)
+    set_up = Step("Set up alerts", build_path("alerts-set-up"))
+    if verdict.state in (verdicts.State.NOT_LOADED, verdicts.State.OUTDATED):
+        state = State.FAILS if verdict.was_set_up else State.NOT_SET_UP
+        step = _link_update() if verdict.was_set_up and not is_shared else set_up
+    elif verdict.state == verdicts.State.NO_INPUT:
+        state = State.NOT_KNOWN if verdict.was_set_up else State.NOT_SET_UP
+    elif alert.routing.muting and alert.rule == verdicts.LOADED:
+        state, text, is_shared = State.FAILS, alert.routing.muting, False
+    elif verdict.state == verdicts.State.NOT_KNOWN:
+        state, step = State.NOT_KNOWN, set_up
+    else:
+        state = State.HOLDS if verdict == verdicts.LOADED else State.FAILS
+    title = TITLES[kind] if state == State.FAILS else ""
+    if is_shared and verdict.was_set_up:
+        title = text
+    return Promise(
+        kind,
+        POINTERS[kind],
+        sentence,
+        state,
+        text,
+        step,
+        SOURCE,
+        alert.read_at,
+        title=title,
+        is_installation_wide=is_shared,
+    )
+
+
+def _link_alerts(evidence: Evidence) -> Step:
+    return Step("See the alerts", evidence.build_path("integration-alerts"))
+
+
+def _link_update() -> Step:
+    return Step("Update the rules", build_path("alerts-set-up") + "#load")

@@ -6,12 +6,13 @@ from datetime import datetime
 from registry.models.monitoring.conditions import Level
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 
-INTERNAL_KINDS = (Kind.ALERT, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
+INTERNAL_KINDS = (Kind.ALERT, Kind.ROLLBACK, Kind.TOPIC, Kind.DEAD_LETTER_QUEUE)
 """Promises that are hidden from external users, who can't read all their evidence."""
 LABELS = {
     Kind.SETTINGS: "Other settings",
     Kind.SERVICE_LEVEL: "Level missed",
     Kind.ALERT: "Can't alert",
+    Kind.ROLLBACK: "No rollback",
     Kind.SYNTHETIC_CHECK: "Check fails",
     Kind.PACT: "Pact fails",
     Kind.SCENARIO: "Test fails",

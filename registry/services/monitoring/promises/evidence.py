@@ -112,7 +112,7 @@ def load_evidence(integrations: Iterable[Integration], environment: Environment)
     if by_id:
         _load(_add_instances, by_id, Kind.SETTINGS, Kind.SERVICE_LEVEL, Kind.PROGRESS)
         _load(_add_calls, by_id, Kind.SETTINGS, Kind.SERVICE_LEVEL)
-        _load(_add_alerts, by_id, Kind.ALERT)
+        _load(_add_alerts, by_id, Kind.ALERT, Kind.ROLLBACK)
         _load(_add_tests, by_id, Kind.SYNTHETIC_CHECK, Kind.SCENARIO)
         _load(_add_files, by_id, Kind.FILE)
         _load(_add_topics, by_id, Kind.TOPIC, Kind.DEDUPLICATION, Kind.PROGRESS)

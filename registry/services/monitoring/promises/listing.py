@@ -32,6 +32,7 @@ CHECKS = {
     Kind.SETTINGS: ("Settings", settings.check_settings),
     Kind.SERVICE_LEVEL: ("Service levels", service_levels.check_service_levels),
     Kind.ALERT: ("Alerts", alerts.check_alerts),
+    Kind.ROLLBACK: ("The automatic rollback", alerts.check_rollback),
     Kind.SYNTHETIC_CHECK: ("Synthetic checks", testing.check_synthetic_checks),
     Kind.SCENARIO: ("Tests", testing.check_results),
     Kind.DEDUPLICATION: ("Duplicates", consumers.check_deduplication),

@@ -19,6 +19,7 @@ class Kind(StrEnum):
     SETTINGS = "settings"
     SERVICE_LEVEL = "service_level"
     ALERT = "alert"
+    ROLLBACK = "rollback"
     SYNTHETIC_CHECK = "synthetic_check"
     PACT = "pact"
     SCENARIO = "scenario"

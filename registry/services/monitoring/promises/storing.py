@@ -40,6 +40,8 @@ _PLACES = """
             FROM registry_filefeed feed
         UNION ALL SELECT integration_id, environment_id, (id, accepted_until)::text FROM registry_observation
             WHERE state = 'different' AND ended_at IS NULL
+        UNION ALL SELECT integration_id, environment_id, (id, silenced_until, is_inhibited)::text FROM registry_alert
+            WHERE ended_at IS NULL
         UNION ALL SELECT live.*, id::text FROM live JOIN registry_loadedrules USING (integration_id)
         UNION ALL SELECT live.*, id::text FROM live JOIN registry_loadedroutes USING (integration_id)
         UNION ALL SELECT live.*, (failure.id, passed_in_id)::text FROM registry_failedtest failure

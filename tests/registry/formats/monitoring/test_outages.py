@@ -153,3 +153,30 @@ def test_at_one_call_a_minute_an_outage_alerts_and_one_failure_does_not(tmp_path
 def test_a_route_about_dead_letters_covers_no_other_alerts():
     plan = build_plan(build_payments({"condition": "DLQ depth > 0", "channel": "slack", "target": "#payments"}))
     assert plan.routes == () and plan.unrouted[0].reason == "The record has no such alert."
+
+
+@pytest.mark.long("telemetry")
+@pytest.mark.parametrize("has_own_receiver", [False, True])
+@pytest.mark.parametrize("percent", [0, 4, 25])
+def test_after_a_breaker_closes_only_the_calls_since_then_count(tmp_path, percent, has_own_receiver):
+    routes = [EVERYTHING, *[{"condition": "Error rate", "channel": "slack", "target": "#payments"}] * has_own_receiver]
+    metrics = [ERRORS | {"threshold": "5", "lasting": "PT1M"}, BREAKER]
+    # The report that says "closed" still has failures from before.
+    failures = f"0x9 100+100x4 580+{percent}x15"
+    values = simulate_outage(5, total=30)
+    values[format_series("registry_integration_failures_total", contract="api")] = failures
+    expected = [ERROR_RATE] if percent > 5 else []
+    firing = {"15m": [ERROR_RATE], "16m": expected} if has_own_receiver else {"15m": [], "16m": []}
+    firing |= {f"{minute}m": expected for minute in range(17, 30)}
+    assert_firing(tmp_path, [build_subject(monitoring={"metrics": metrics, "alert_routes": routes})], values, firing)
+
+
+@pytest.mark.long("telemetry")
+@pytest.mark.parametrize(("fast_calls", "names"), [(100, []), (70, ["IntegrationLatency"])])
+def test_calls_that_stay_slow_after_a_breaker_closes_alert(tmp_path, fast_calls, names):
+    latency = {"name": "integration_latency_p99_ms", "condition": "above", "threshold": "500", "severity": "high"}
+    values = simulate_outage(5, total=30)
+    for limit, counts in (("500", f"0+100x9 900x4 900+{fast_calls}x15"), ("5000", "0+100x30"), ("+Inf", "0+100x30")):
+        values[format_series("registry_integration_latency_ms_bucket", contract="api", le=limit)] = counts
+    firing = {f"{minute}m": names for minute in range(16, 30)}
+    assert_firing(tmp_path, [build_subject(monitoring={"metrics": [BREAKER, latency]})], values, firing)

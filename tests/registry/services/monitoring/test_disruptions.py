@@ -356,7 +356,7 @@ def test_a_silence_of_the_integration_is_named(fleet, catalog, cora, silenced, i
         environment=catalog.environments["production"],
         read_at=fleet.now,
         silences=silences,
-        common_routes=parse_routes("{route: {receiver: none}, receivers: [{name: none}]}")[""],
+        common_routes=parse_routes({"route": {"receiver": "none"}, "receivers": [{"name": "none"}]})[""],
     )
     fleet.run(1, BAD)
     assert ("A silence mutes" in list_notices(cora, "text")[0]) == is_named

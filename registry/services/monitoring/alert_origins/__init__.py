@@ -1,0 +1,1 @@
+"""Which environment an alert is about, if its label may have been overwritten."""

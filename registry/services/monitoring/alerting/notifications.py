@@ -1,0 +1,72 @@
+"""Follows Alertmanager's counters of notifications. They usually name only the channel, such as Slack."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from prometheus_client.parser import text_string_to_metric_families
+
+from registry.design.alerts.routes import format_receivers
+
+CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "e-mail", "webhook": "webhook"}
+_PREFIX = "alertmanager_notification"
+_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400, "w": 604_800, "y": 31_536_000}
+
+
+class Count(NamedTuple):
+    channel: str
+    receiver: str
+    """Empty unless Alertmanager has the feature `receiver-name-in-metrics`."""
+    failed: float = 0
+    accepted: float = 0
+    retried_until_s: float = 0
+    """When Alertmanager will have tried the last failed notification again. 0 if none is failing."""
+
+
+def count_notifications(metrics: str, earlier: Iterable[Count], route: dict[str, Any], now_s: float) -> list[Count]:
+    """Return the counters that have had failures.
+
+    A failure lasts until a notification is accepted. That may be another receiver's, so where counters name none,
+    it only counts after the retries have stopped.
+    """
+    before = {count[:2]: count for count in earlier}
+    counts = []
+    for count in _parse_counts(metrics):
+        last = before.get(count[:2], Count(*count[:2]))
+        if count.failed < last.failed or count.accepted < last.accepted:  # Alertmanager has restarted.
+            last = last._replace(failed=0, accepted=0)
+        retried_until_s = last.retried_until_s
+        if count.failed > last.failed:
+            retried_until_s = now_s + 2 * _parse_seconds(route.get("group_interval", "5m"))
+        elif count.accepted > last.accepted and (count.receiver or now_s > retried_until_s):
+            retried_until_s = 0
+        if count.failed or retried_until_s:
+            counts.append(count._replace(retried_until_s=retried_until_s))
+    return counts
+
+
+def _parse_counts(metrics: str) -> Iterator[Count]:
+    totals: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
+    lines = [line for line in metrics.splitlines() if line.startswith(_PREFIX) and "_total{" in line]
+    for family in text_string_to_metric_families("\n".join(lines)):
+        for name, labels, amount, *_ in family.samples:
+            totals[labels.get("integration", ""), labels.get("receiver_name", "")][name] += int(amount)
+    for (channel, receiver), own in sorted(totals.items()):
+        if channel in CHANNELS:
+            accepted = own[f"{_PREFIX}_requests_total"] - own[f"{_PREFIX}_requests_failed_total"]
+            yield Count(channel, receiver, own[f"{_PREFIX}s_failed_total"], accepted)
+
+
+def _parse_seconds(duration: str) -> float:
+    return sum(int(number) * _SECONDS[unit] for number, unit in re.findall(r"(\d+)(ms|\w)", duration))
+
+
+def list_failing(stored: Iterable[Iterable[Any]]) -> list[Count]:
+    return [count for count in map(Count._make, stored) if count.retried_until_s]
+
+
+def describe_failures(failing: list[Count]) -> str:
+    if channels := [CHANNELS[count.channel] for count in failing if not count.receiver]:
+        return f"Alertmanager failed to send notifications by {' and '.join(channels)}. Only its log says to whom."
+    return f"Alertmanager failed to send notifications to {format_receivers([count.receiver for count in failing])}."

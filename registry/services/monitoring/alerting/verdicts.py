@@ -1,0 +1,29 @@
+"""The states of an alert, and of each part of its way."""
+
+from enum import StrEnum
+from typing import NamedTuple
+
+
+class State(StrEnum):
+    """The worst comes first."""
+
+    NOT_LOADED = "not loaded"
+    OUTDATED = "outdated"
+    NOT_DELIVERED = "not delivered"
+    NO_INPUT = "no input"
+    NOT_KNOWN = "not known"
+    LOADED = "loaded"
+
+
+class Verdict(NamedTuple):
+    state: State
+    reason: str = ""
+    is_installation_wide: bool = False
+    was_set_up: bool = True
+
+    @property
+    def rank(self) -> int:
+        return list(State).index(self.state)
+
+
+LOADED = Verdict(State.LOADED)
