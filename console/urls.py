@@ -86,7 +86,7 @@ from console.integration import overview
 from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
-from console.monitoring import alertmanager, alerts, dismissed_tests, report_results, synthetic_checks
+from console.monitoring import alertmanager, alerts, dismissed_tests, file_excuses, report_results, synthetic_checks
 from console.monitoring.observations import actions as observation_actions
 from console.monitoring.observations import calls as observed_calls
 from console.monitoring.observations import telemetry
@@ -336,6 +336,14 @@ urlpatterns = [
         "integrations/<plain:slug>/monitoring/checks/<plain:environment>/<plain:contract>/stop/",
         synthetic_checks.stop,
         "synthetic-check-stop",
+    ),
+    protected_path(
+        "integrations/<plain:slug>/deliveries/<plain:environment>/<plain:contract>/excuse/",
+        file_excuses.excuse,
+        "file-excuse",
+    ),
+    protected_path(
+        "integrations/<plain:slug>/excuses/<int:key>/withdraw/", file_excuses.withdraw, "file-excuse-withdraw"
     ),
     protected_path("integrations/<plain:slug>/test-results/", report_results.show_results, "report-results"),
     protected_path("integrations/<plain:slug>/test-results/dismiss/", dismissed_tests.dismiss, "dismiss-failed-tests"),

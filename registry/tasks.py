@@ -31,6 +31,7 @@ from registry.services.authoring import (
 )
 from registry.services.background import back_off, heartbeats, queues, turns
 from registry.services.change_sets import previews, runs
+from registry.services.file_deliveries import settling
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
     alerts,
@@ -236,7 +237,7 @@ announce_disruptions = define("announce_disruptions", announcing.announce)
 announce_tasks = define("announce_tasks", announcing.announce, review_dates.announce, inbox_announcing.announce)
 survey = define("survey", surveys.run)
 take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
-check_promises = define("check_promises", storing.refresh)
+check_promises = define("check_promises", settling.settle_due, storing.refresh)
 sample_health = define("sample_health", sampling.sample)
 continue_searches = define("continue_searches", content_search.continue_searches)
 continue_change_sets = define("continue_change_sets", runs.continue_all)

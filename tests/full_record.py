@@ -22,6 +22,8 @@ def iter_candidates(part: type[Part], name: str, number: int) -> Iterator[tuple[
             yield from ((choice, "") for choice in get_args(option))
     if name == "deadline":
         yield from ((text, text) for text in ("04:10 Asia/Tokyo", "05:20 Europe/Oslo"))
+    if name == "date_in_name":
+        yield from ((text, text) for text in ("3 days earlier", "4 days later"))
     if name == "about":
         yield f"contracts[{word}]", word
     if name.endswith("schema"):

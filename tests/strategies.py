@@ -24,7 +24,7 @@ from registry.design.record.base import (
     UrlOrHost,
     YesNo,
 )
-from registry.design.record.deadlines import Deadline
+from registry.design.record.deadlines import Deadline, NameDate
 from registry.design.record.error_rows import StatusRange
 from registry.design.record.notes import Digest, Pointer
 from registry.design.record.websockets import CloseStatus
@@ -79,7 +79,8 @@ CODES = (
 )
 _TEXTS: list[tuple[Any, st.SearchStrategy[str]]] = [
     (TimeZone, st.sampled_from(("UTC", "America/Los_Angeles", "Etc/GMT+5"))),
-    (Deadline, st.sampled_from(("04:00 UTC", "23:30 Europe/Oslo"))),
+    (Deadline, st.sampled_from(("04:00 UTC", "23:30 Europe/Oslo", "2 hours after each run"))),
+    (NameDate, st.sampled_from(("the same day", "2 business days earlier"))),
     (Slug, st.sampled_from(NAMES)),
     (
         Line,

@@ -10,8 +10,10 @@ from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 from registry.formats.monitoring.proof_rules import TEST_LABELS, TEST_METRIC
+from registry.models import FileFeed
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.alerting import TEST_DURATION
+from registry.services.file_deliveries.metric import iter_samples
 from registry.services.monitoring.waiting_letters import WAITING
 
 
@@ -26,6 +28,11 @@ class ContentCollector(Collector):
                 for *values, amount in cursor.fetchall():
                     family.add_metric([str(label_value) for label_value in values], float(amount or 0))
             yield family
+        text = "Whether a file is missing after its deadline."
+        family = GaugeMetricFamily("registry_file_missing", text, labels=("integration", "environment", "contract"))
+        for feed, is_missing in iter_samples(FileFeed.objects.all()):
+            family.add_metric([feed.integration__slug, feed.environment__slug, feed.contract], is_missing)
+        yield family
 
 
 SOURCE_LABELS = ("integration", "environment", "place")

@@ -71,11 +71,12 @@ class States:
         conditions = []
         rates = {}
         is_complete = True
+        punctual = [dependency for dependency in watched if self._is_punctual(dependency)]
         for dependency in watched:
             slug = dependency.agreement.slug
             readings = self._list_readings(dependency)
             conditions += self._list_conditions(dependency)
-            if not readings or not all(reading.is_known for reading in readings):
+            if not (readings or dependency in punctual) or not all(reading.is_known for reading in readings):
                 is_complete = False
             for reading in readings:
                 if reading.is_known:
@@ -90,6 +91,8 @@ class States:
             return State("unknown", "No HTTP errors", load)
         if load:
             return State("good", "Works" if is_complete else "Works where measured", load)
+        if punctual:
+            return State("good", "In time" if len(punctual) == len(watched) else "Works where measured")
         return State("unknown", "No calls") if is_complete else NOT_MEASURED
 
     def sum_expected_load(self, dependencies: Iterable[Dependency]) -> int:
@@ -100,6 +103,11 @@ class States:
                 contract = (dependency.agreement.slug, dependency.name)
                 loads[contract] = max(loads.get(contract, 0), dependency.expected_per_minute)
         return sum(loads.values())
+
+    def _is_punctual(self, dependency: Dependency) -> bool:
+        situation = self.situations[dependency.agreement.slug]
+        watched = [own for own in dependency.agreement.environments if self.environment or own.is_production]
+        return all(situation.is_punctual(environment.id, dependency.name) for environment in watched)
 
     def _is_watched(self, agreement: Agreement) -> bool:
         return bool(self.environment) or any(environment.is_production for environment in agreement.environments)

@@ -7,23 +7,22 @@ from datetime import timedelta
 
 from django.urls import reverse
 
+from console.current_user import get_user
 from console.requests import PageRequest
-from registry.services.monitoring.files.punctuality import Arrival, DueFile, FileHistory, Outcome
+from registry.access import permissions
+from registry.models import FileRun
+from registry.services.file_deliveries.histories import MAX_LISTED
+from registry.services.file_deliveries.punctuality import FileHistory, Outcome, describe_margin
 from registry.services.monitoring.promises.evidence import Evidence
 
-BADGES = {
-    Outcome.IN_TIME: ("good", "In time"),
-    Outcome.LATE: ("bad", "Late"),
-    Outcome.MISSING: ("bad", "Missing"),
-    Outcome.AWAITED: ("quiet", "Next"),
-    Outcome.NOT_WATCHED: ("quiet", "Not known"),
-}
+TONES: dict[str, str] = {Outcome.IN_TIME: "good", Outcome.LATE: "bad", Outcome.MISSING: "bad"}
+EXCUSES_SHOWN_FOR = timedelta(days=31)
 HALF_WIDTH = 50
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    arrival: Arrival | None
+    file_name: str
     arrival_time: str
     due_time: str = ""
     tone: str = ""
@@ -31,6 +30,8 @@ class Row:
     margin: str = ""
     offset: int = 0
     """The position of the delivery's dot on the chart. The deadline is at 0."""
+    run_time: str = ""
+    """Only if several runs have this deadline."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,43 +39,70 @@ class Deliveries:
     history: FileHistory
     rows: list[Row]
     command: str
+    excuses: list[tuple[int, str, str]]
+    """The ID, the period and the reason of each."""
+    may_excuse: bool
 
 
 def describe_deliveries(request: PageRequest, evidence: Evidence) -> list[Deliveries]:
     url = request.build_absolute_uri(reverse("api-file-deliveries", args=[evidence.release.integration.slug]))
-    return [Deliveries(history, _list_rows(history), _write_command(url, history)) for history in evidence.files]
+    if not evidence.files:
+        return []
+    may_excuse = permissions.is_owner(get_user(request), evidence.release.integration)
+    return [
+        Deliveries(history, _list_rows(history), _write_command(url, history), _list_excuses(history), may_excuse)
+        for history in evidence.files
+    ]
+
+
+def _list_excuses(history: FileHistory) -> list[tuple[int, str, str]]:
+    lines = []
+    for excuse in history.excuses:
+        if excuse.ends_at > history.now - EXCUSES_SHOWN_FOR:
+            ends = dict.fromkeys(map(history.terms.timetable.format_time, (excuse.starts_at, excuse.ends_at)))
+            lines.append((excuse.pk, " to ".join(ends), excuse.reason))
+    return lines
 
 
 def _list_rows(history: FileHistory) -> list[Row]:
     """The newest comes first. A further file for one deadline, or one without any, has only its time."""
     if not history.has_source:
         return []
-    margins = [abs(due.arrival.at - due.due_at) for due in history.due_files if due.arrival]
+    shown_until = history.next_run.due_at if history.next_run else history.now
+    runs = [run for run in history.runs if run.arrived_at or run.due_at <= shown_until]
+    margins = [abs(run.arrived_at - run.due_at) for run in runs if run.arrived_at]
     scale = max([timedelta(hours=1), *margins])
-    rows = [
-        (due.arrival.at if due.arrival else due.due_at, _build_row(history, due, scale)) for due in history.due_files
-    ]
-    counted_arrivals = {due.arrival for due in history.due_files}
+    rows = [(run.due_at, _build_row(history, run, scale)) for run in reversed(runs)]
+    counted_arrivals = {(run.arrived_at, run.file_name) for run in runs}
     for arrival in history.last_arrivals:
-        if arrival not in counted_arrivals:
-            rows.append((arrival.at, Row(arrival, history.terms.format_time(arrival.at))))
+        is_of_listed_time = len(history.passed_runs) < MAX_LISTED or arrival.at >= runs[0].due_at
+        if is_of_listed_time and (arrival.at, arrival.name) not in counted_arrivals:
+            rows.append((arrival.at, Row(arrival.name, history.terms.timetable.format_time(arrival.at))))
     return [row for _, row in sorted(rows, key=lambda entry: entry[0], reverse=True)]
 
 
-def _build_row(history: FileHistory, due: DueFile, scale: timedelta) -> Row:
-    due_time = history.terms.format_time(due.due_at)
-    if due.arrival is None:
-        return Row(None, "", due_time, *BADGES[due.outcome])
-    offset = round(HALF_WIDTH * (due.arrival.at - due.due_at) / scale)
+def _build_row(history: FileHistory, run: FileRun, scale: timedelta) -> Row:
+    format_time = history.terms.timetable.format_time
+    shares_deadline = sum(other.due_at == run.due_at for other in history.runs) > 1
     return Row(
-        due.arrival, history.terms.format_time(due.arrival.at), due_time, *BADGES[due.outcome], due.margin, offset
+        file_name=run.file_name,
+        arrival_time=format_time(run.arrived_at) if run.arrived_at else "",
+        due_time=format_time(run.due_at),
+        tone=TONES.get(run.outcome, "quiet"),
+        label=run.get_outcome_display(),
+        margin="" if run.outcome == Outcome.EXCUSED else describe_margin(run),
+        offset=round(HALF_WIDTH * (run.arrived_at - run.due_at) / scale) if run.arrived_at else 0,
+        run_time=format_time(run.scheduled_at) if shares_deadline else "",
     )
 
 
 def _write_command(url: str, history: FileHistory) -> str:
+    body = {"contract": history.terms.contract}
+    if history.next_run and history.next_run.name_time:
+        body["file_name"] = history.terms.timetable.write_name(history.next_run.scheduled_at)
     lines = (
         f"curl --fail-with-body {shlex.quote(url)}",
         '-H "Authorization: Bearer $REGISTRY_TOKEN" -H "Content-Type: application/json"',
-        f"-d {shlex.quote(json.dumps({'contract': history.terms.contract}))}",
+        f"-d {shlex.quote(json.dumps(body))}",
     )
     return " \\\n  ".join(lines)

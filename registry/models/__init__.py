@@ -49,7 +49,7 @@ from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedR
 from .monitoring.alerts import Alert
 from .monitoring.conditions import Judgement, StoredCondition
 from .monitoring.disruptions import Disruption, DisruptionWatch
-from .monitoring.file_deliveries import FileDelivery, FileFeed
+from .monitoring.file_deliveries import FileDelivery, FileExcuse, FileFeed, FileRun
 from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.messages import MessageHour

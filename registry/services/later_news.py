@@ -2,7 +2,7 @@
 
 from urllib.parse import parse_qs, urlsplit
 
-from registry.models import FileDelivery, FileFeed, Notice, Release
+from registry.models import FileFeed, FileRun, Notice, Release
 from registry.support.page_paths import find_integration_slug
 
 
@@ -15,7 +15,7 @@ def describe(notice: Notice) -> str:
         if announced and served and announced.revision != served.revision:
             return f"Since then, {served.revision.version} was released there."
     if notice.kind == "file.late":
-        deliveries = FileDelivery.objects.filter(feed__in=FileFeed.objects.filter(**place), arrived_at__gt=notice.at)
-        if delivery := deliveries.select_related("feed").order_by("arrived_at").last():
-            return f"Since then, a file of {delivery.feed.contract} has arrived."
+        runs = FileRun.objects.filter(feed__in=FileFeed.objects.filter(**place), arrived_at__gt=notice.at)
+        if run := runs.order_by("arrived_at").last():
+            return f"Since then, a file of {run.contract} has arrived."
     return ""

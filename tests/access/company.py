@@ -20,6 +20,8 @@ from registry.models import (
     ChangeSet,
     Comment,
     Environment,
+    FileExcuse,
+    FileFeed,
     Integration,
     Membership,
     Person,
@@ -163,6 +165,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
     patch = {"contracts": {contract.name: {"circuit_breaker": {"forced": "open"}}}}
     override = overrides.begin(integration, environment, patch=patch, minutes=60, reason=word, by=ops)
     scheduled = baker.make(ScheduledRelease, **scope, revision=approved, due_at=soon, reason=word, scheduled_by=by)
+    excuse = baker.make(FileExcuse, feed=baker.make(FileFeed, **scope), starts_at=now, ends_at=soon, reason=word)
     rollout = Rollout.objects.create(
         **scope,
         revision=approved,
@@ -205,6 +208,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
             "proposals/key": comment.pk,
             "alerts/key": alert.pk,
             "overrides/key": override.pk,
+            "excuses/key": excuse.pk,
             "rollouts/key": rollout.pk,
             "scheduled/key": scheduled.pk,
             "schedules/key": scheduled.pk,

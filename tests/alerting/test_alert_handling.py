@@ -90,6 +90,7 @@ def test_only_a_reported_real_alert_stops_or_rolls_back_a_release(server, produc
     alerts.receive([replace(report, fingerprint="f2", test_id="abc")], by=oncall)
     assert release_checks.is_possible(release_checks.check_release(revision.integration, revision, production))
     alerts.receive([replace(report, fingerprint="f3", name="IntegrationDataMissing")], by=oncall)
+    alerts.receive([replace(report, fingerprint="f4", name="IntegrationFileMissing")], by=oncall)
     assert not Alert.objects.against_releases()
     assert revision.integration.releases.filter(environment=production).latest("number").revision == revision
     alerts.receive([report], by=oncall)

@@ -12,6 +12,8 @@ from registry.models import (
     Alert,
     ConsumerLag,
     Environment,
+    FileFeed,
+    FileRun,
     IndexedTopic,
     Integration,
     Release,
@@ -24,6 +26,7 @@ from registry.services.monitoring.alert_origins.measures import MEASURES
 from tests import letters
 from tests.alerting import versions
 from tests.alerting.versions import Design
+from tests.overviews.transfers import build_contract
 from tests.registry.services.live.safeguarded import report
 from tests.reporting import send_report
 
@@ -33,6 +36,7 @@ THRESHOLDS = {
     "dlq_depth": 5,
     "consumer_lag": 5,
     "calls_refused_percent": 9,
+    "scheduled_file_missing": 0,
 }
 
 
@@ -43,6 +47,10 @@ def watched(approved, ann, sign):
     for name, threshold in THRESHOLDS.items():
         document["monitoring"]["metrics"].append(metric | {"name": f"integration_{name}", "threshold": str(threshold)})
     document["monitoring"]["roll_back_on_alert"] = True
+    calls = document["contracts"][0]
+    files = build_contract("file", calls["consumer"], calls["provider"], written_by="provider")
+    files["definition"] |= {"schedule": "daily at 02:00 UTC", "deadline": "04:00 UTC"}
+    document["contracts"].append(files | {"name": "daily", "authentication": calls["authentication"]})
     revision = versions.approve(document, ann, sign)
     baker.make(IndexedTopic, revision=revision, name="orders", broker="streams", consumer_groups=["billing"])
     send_report("calm", counters={"payments-api": Counters(300, 6, latency=(300, *[0] * 13))})
@@ -56,6 +64,8 @@ def break_everything(slug):
     letters.create_source(integration, broker, mode="counts", depth=9)
     baker.make(ConsumerLag, broker=broker, topic="orders", consumer_group="billing", messages=9)
     baker.make(SyntheticCheck, integration=integration, environment=environment, outcome="failed", due_at=now)
+    feed = baker.make(FileFeed, integration=integration, environment=environment, contract="daily", reported_since=now)
+    baker.make(FileRun, feed=feed, due_at=now, outcome="missing", is_watched=True)
 
 
 def list_rolled_back():

@@ -2,12 +2,17 @@
 
 from collections.abc import Callable
 
+from django.utils import timezone
+
 from console.document.editing import adding, block_actions, history_actions, layout_pasting, pasting, texts
 from console.document.editing.workspace import Workspace
 from registry.design.alerts.routes import plan_alerts
 from registry.design.definitions import bodies, examples
+from registry.design.definitions.due_times import Timing
+from registry.design.definitions.timing_questions import list_questions
 from registry.design.record import documents
 from registry.design.record.answers import WORDS
+from registry.design.record.contracts import Definition
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.monitoring import NO_ALERTS, AlertRoute
@@ -170,8 +175,13 @@ def _create_entry(work: Workspace, typed: TypedText) -> None:
 
 
 def repair(work: Workspace) -> None:
-    """Apply the repair of a finding, if it is still the one that the button named."""
+    """Apply the repair of a finding or the answer to a question, if it is still the one that the button named."""
     node, record = work.require_node(work.edit.place), work.draft.record
+    if isinstance(node.stored, Definition):
+        for question in list_questions(Timing.of(node.stored), timezone.now().date()):
+            if answer := question.choices.get(work.edit.text):
+                work.replace_record(documents.replace_value(record, f"{node.pointer}.{question.field}", answer))
+                return
     for finding in revisions.check_record(work.revision, record):
         if finding.repair and finding.repair.label == work.edit.text and work.root.find_nearest(finding.path) is node:
             for pointer, plain in finding.repair.values:

@@ -289,6 +289,13 @@ def require_test_dismisser(by: Person, integration: Integration) -> None:
         )
 
 
+def require_file_excuser(by: Person, integration: Integration) -> None:
+    if not rights.is_owner(by, integration):
+        raise NotAllowed(
+            "Only this integration's teams, its owner and administrators can excuse a run.", "Ask one of them."
+        )
+
+
 def require_result_reporter(by: Person | System, integration: Integration) -> None:
     if not rights.may_report_results(by, integration):
         raise NotAllowed(

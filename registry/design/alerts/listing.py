@@ -10,7 +10,7 @@ from ..record.base import spell_duration, to_seconds
 from ..record.monitoring import Metric
 from ..record.sla import ServiceLevels
 from .breaker_delays import list_breaker_delays
-from .signals import CUSTOM, MISSING_DATA, SIGNALS, SYNTHETIC_CHECK, Signal, find_bucket, find_signal
+from .signals import CUSTOM, MISSING_DATA, MISSING_FILE, SIGNALS, SYNTHETIC_CHECK, Signal, find_bucket, find_signal
 
 NAME = re.compile(r"[a-zA-Z_:][a-zA-Z0-9_:]*")
 BUDGET = "error_budget"
@@ -201,6 +201,8 @@ def _build_alert(metric: Metric, name: str) -> Alert | Omission:
     meaning = f"{signal.title or name} {condition} {threshold_text}"
     if signal is MISSING_DATA and _means_yes(condition, threshold):
         meaning = "no data from any caller"
+    if signal is MISSING_FILE and _means_yes(condition, threshold):
+        meaning = "a file is missing"
     if metric.lasting and for_seconds:
         meaning += f" for {spell_duration(metric.lasting)}"
     if signal is SIGNALS["latency_p99_ms"] and (bucket := find_bucket(threshold)):

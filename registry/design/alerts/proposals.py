@@ -7,7 +7,7 @@ from decimal import Decimal
 from ..quantities.times import get_unit_seconds
 from .listing import Alert
 from .routes import SEVERITIES, STOP_WORDS, split_words
-from .signals import CUSTOM, MISSING_DATA, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK, Signal
+from .signals import CUSTOM, MISSING_DATA, MISSING_FILE, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK, Signal
 
 _ERRORS, _LATENCY, _BREAKER = SIGNALS["error_rate"], SIGNALS["latency_p99_ms"], SIGNALS["circuit_open"]
 _SYNONYMS = (
@@ -107,6 +107,8 @@ def _select_by_severity(words: frozenset[str], alerts: Sequence[Alert]) -> list[
 def _select_by_kind(clause: str, alerts: Sequence[Alert]) -> list[Alert]:
     words = split_words(clause)
     signals = _find_signals(words)
+    if words & MISSING_FILE.words and any(alert.signal is MISSING_FILE for alert in alerts):
+        signals.add(MISSING_FILE)
     budgets = [alert for alert in alerts if alert.is_about_budget]
     if words & _BUDGET_WORDS and signals <= {_ERRORS}:
         return budgets
@@ -141,7 +143,7 @@ def _fits_numbers(clause: str, alert: Alert) -> bool:
     if limit is None:
         return True
     seconds = _to_seconds(limit)
-    if alert.signal in (_BREAKER, SYNTHETIC_CHECK, MISSING_DATA):
+    if alert.signal in (_BREAKER, SYNTHETIC_CHECK, MISSING_DATA, MISSING_FILE):
         return seconds in (None, alert.for_seconds)
     number = _to_number(limit)
     if alert.is_about_budget:

@@ -49,6 +49,10 @@ MISSING_DATA = Signal(
     "IntegrationDataMissing", "missing data", words=frozenset({"missing", "silent", "data"}),
     minimum=Decimal(0), most=Decimal(1),
 )  # fmt: skip
+MISSING_FILE = Signal(
+    "IntegrationFileMissing", "missing file", words=frozenset({"file", "files", "deadline"}),
+    minimum=Decimal(0), most=Decimal(1),
+)  # fmt: skip
 SIGNALS = {
     "requests_total": Signal(
         "IntegrationRequests", "requests", "per minute", _PER_MINUTE,
@@ -82,6 +86,7 @@ SIGNALS = {
     ),
     "calls_refused_percent": REFUSED_CALLS,
     "call_data_missing": MISSING_DATA,
+    "scheduled_file_missing": MISSING_FILE,
 }  # fmt: skip
 """The metrics that the registry computes, by the end of their names."""
 SYNTHETIC_CHECK = Signal(

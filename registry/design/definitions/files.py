@@ -14,11 +14,18 @@ _PARTS = re.compile(
     r"|(?P<any>\*+|\?)|(?P<loose>[{}<>\[\]])|(?P<plain>[^{}<>%*?\[\]$]+|\$)",
     re.DOTALL,
 )
-_BARE_DATE = re.compile(r"\{[^{}]*\}|<[^<>]*>|(?P<date>(?:YYYY|yyyy)[-_]?MM(?:[-_]?(?:DD|dd))?)")
+_BARE_DATE = re.compile(
+    r"\{[^{}]*\}|<[^<>]*>|(?P<date>(?i:(?:DD[-_.]?MM|MM[-_.]?DD)[-_.]?(?:YY|CC)?YY|(?:YY|CC)?YY[-_.]?MM[-_.]?DD"
+    r"|HH(?:24)?[-_.]?M[MI](?:[-_.]?SS)?)|(?:YYYY|yyyy|CCYY)[-_]?MM)"
+)
+_ANY_DATE = re.compile(r"(?<!\d)20\d\d[-_.]?(?:0[1-9]|1[0-2])[-_.]?[0-3]\d")
+_DIGITS = {"Y": r"20\d\d", "j": r"\d{3}", "b": "[A-Za-z]{3}"} | dict.fromkeys("ymdVHMS", r"\d\d")
+_LOOSE_DATE = r"(20\d\d)[-_.]?(\d\d)[-_.]?(\d\d)"
 _DIRECTIVES = {"F": "%Y-%m-%d", "T": "%H:%M:%S", "D": "%m/%d/%y", "s": "", "e": "%d"}
 _DIRECTIVE_LETTERS = frozenset("aAbBcdDeFfGHIjmMpsSTuUVwWxXyYzZ%")
 _LETTERS = {
     "yyyy": "%Y", "uuuu": "%Y", "yy": "%y", "MM": "%m", "dd": "%d", "HH": "%H", "hh": "%I", "mm": "%M", "ss": "%S",
+    "CCYY": "%Y", "HH24": "%H",
     "SSS": "", "YYYY": "%Y", "YY": "%y", "DD": "%d", "MI": "%M", "SS": "%S", "T": "T", "'T'": "T", "Z": "Z",
 }  # fmt: skip
 _LETTER_RUN = re.compile("(" + "|".join(sorted(map(re.escape, _LETTERS), key=len, reverse=True)) + r"|[-_.: ])")
@@ -61,7 +68,7 @@ class FilePattern:
 def _enclose_date(match: re.Match[str]) -> str:
     """People write YYYYMMDD without braces."""
     if match["date"]:
-        return "{" + match["date"] + "}"
+        return "{" + match["date"].upper() + "}"
     return match[0]
 
 
@@ -123,12 +130,8 @@ def _render_placeholder(text: str, at: datetime, count: int) -> str:
     name, _, form = text.partition(":")
     if "," in text:
         return text.split(",")[0].strip()
-    if "%" in form:
-        return re.sub(r"%[-_]?.", lambda match: _render_directive(match[0], at), form)
-    if date_format := _to_strftime(form or name):
-        return at.strftime(date_format)
-    if name.lower() in _PLACEHOLDER_FORMATS:
-        return at.strftime(_PLACEHOLDER_FORMATS[name.lower()])
+    if date_format := _find_format("place", text):
+        return re.sub(r"%[-_]?.", lambda match: _render_directive(match[0], at), date_format)
     if name.lower() in ("uuid", "guid", "id"):
         return _UUID
     if _NUMBERS.fullmatch(name):
@@ -146,10 +149,77 @@ def _render_directive(directive: str, at: datetime) -> str:
 
 def _to_strftime(form: str) -> str:
     """Convert a date format such as `yyyyMMdd` to that of strftime, or return an empty string if it is not one."""
+    # People write MM and mm for both the month and the minute.
+    form = re.sub(r"(?i)(HH(?:24)?[-_.:]?)MM", r"\1mm", form)
+    form = re.sub(r"(?i)(?<=yy|dd)([-_.]?)mm|^mm(?=[-_.]?dd)", r"\1MM", form)
     pieces = _LETTER_RUN.findall(form)
     if "".join(pieces) != form or not any(piece in _LETTERS and len(piece) > 1 for piece in pieces):
         return ""
     return "".join(_LETTERS.get(piece, piece) for piece in pieces)
+
+
+def has_date(pattern: str) -> bool:
+    return not set(_compile_reader(pattern)[1]).isdisjoint("mbjV")
+
+
+def has_only_dates(pattern: str) -> bool:
+    """Whether a name has its day, and nothing but dates and times tells it from others."""
+    is_fixed = all(kind == "plain" or _find_format(kind, text) for kind, text in read(pattern).parts)
+    return is_fixed and "d" in _compile_reader(pattern)[1]
+
+
+def read_date(pattern: str, name: str) -> dict[str, str]:
+    """Return the parts of the date and time in a file's name, by their letters in strftime."""
+    reader, letters = _compile_reader(pattern)
+    match = reader.fullmatch(name)
+    # Of two dates, the first counts.
+    return dict(reversed(list(zip(letters, match.groups(), strict=True)))) if match else {}
+
+
+def is_dated(pattern: str, name: str, *, by_month: bool) -> bool:
+    """Whether the name belongs to one day, or `by_month` to one month, so that no later file has it."""
+    letters = read_date(pattern, name).keys()
+    has_month = bool(letters & {"m", "b"})
+    if letters & {"Y", "y"} and ("j" in letters or (has_month and (by_month or "d" in letters))):
+        return True
+    return bool(_ANY_DATE.search(name)) and not _ANY_DATE.search(pattern)
+
+
+@lru_cache(maxsize=4_096)
+def _compile_reader(pattern: str) -> tuple[re.Pattern[str], str]:
+    """Return an expression for names, and the letter of each of its groups."""
+    segments, letters = [""], ""
+    for kind, text in read(pattern).parts:
+        if kind == "plain":
+            segments[-1] += re.escape(text)
+        elif kind == "class" or text == "?":
+            segments[-1] += "."
+        elif text.lower() in ("date", "datetime", "timestamp"):
+            segments[-1] += _LOOSE_DATE
+            segments.append("")
+            letters += "Ymd"
+        else:
+            for piece in re.findall("%[-_]?.|.", _find_format(kind, text).replace("%F", "%Y-%m-%d") or "%*"):
+                if piece[1:] in _DIGITS:
+                    segments[-1] += f"({_DIGITS[piece[1]]})"
+                    letters += piece[1]
+                elif piece.startswith("%"):
+                    segments.append("")
+                else:
+                    segments[-1] += re.escape(piece)
+            if "SSS" in text:
+                segments.append("")
+    segments[-1] += r"\Z"
+    # Atomic groups keep many wildcards from taking exponential time.
+    return re.compile(segments[0] + "".join(f"(?>.*?{segment})" for segment in segments[1:])), letters
+
+
+def _find_format(kind: str, text: str) -> str:
+    """Return a part's format for strftime, or "" if it is no date or time."""
+    if kind == "date":
+        return text
+    name, _, form = text.partition(":")
+    return form if "%" in form else _to_strftime(form or name) or _PLACEHOLDER_FORMATS.get(name.lower(), "")
 
 
 def get_extension(pattern: str) -> str:

@@ -1,4 +1,4 @@
-"""Parses schedules in cron syntax, as ISO 8601 intervals or in words, and calculates the next times."""
+"""Parses schedules of cron and systemd, as ISO 8601 intervals or in words, and calculates the next times."""
 
 import contextlib
 import heapq
@@ -6,15 +6,18 @@ import itertools
 import re
 from calendar import monthrange
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, time, timedelta
 from functools import lru_cache
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from cron_descriptor import FormatError, Options, get_description
 from croniter import CroniterBadCronError, CroniterBadDateError, croniter
+from oncalendar import BaseIterator, OnCalendarError
 
 from ..record import base
+from ..record.deadlines import BUSINESS_DAY, WEEKDAYS
+from . import business_days, day_rules
 
 _FIELD = r"[0-9A-Za-z*/,#?-]+"
 _CRON = re.compile(rf"(?:cron\b:?\s*)?((?:{_FIELD}\s+){{4}}{_FIELD})", re.IGNORECASE)
@@ -24,10 +27,14 @@ _CRON_SIGNS = re.compile(
 _LONG_CRON = re.compile(r"[0-9*][0-9*/,-]*(?:\s+[0-9A-Z*?][0-9A-Za-z*/,#?-]*){5,6}")
 _AWS = re.compile(r"cron\((.+)\)", re.IGNORECASE)
 _RATE = re.compile(r"rate\(\s*(\d{1,5})\s+(minute|hour|day)s?\s*\)", re.IGNORECASE)
-_CALENDAR = re.compile(
-    r"(?:([A-Z][a-z]{2}(?:(?:\.\.|,)[A-Z][a-z]{2})*)\s+)?(?:\*-\*-(\*|\d{1,2})\s+)?(\d{1,2}):(\d{2})(?::00)?"
+_SYSTEMD_SIGN = re.compile(r"^OnCalendar=|[*~]|\.\.|\d{4}-\d|:\d\d[:/,]|\d[,/]\d+:|^minutely$")
+_BASIC_SYSTEMD = re.compile(
+    r"(?=.*(?:\*-|\.\.))(?:[A-Z][a-z]{2}(?:(?:\.\.|,)[A-Z][a-z]{2})*\s+)?(?:\*-\*-(?:\*|\d\d?)\s+)?\d\d?:\d\d(?::00)?"
 )
-"""The format of systemd: days of the week, date and time."""
+_EXCEPT_HOLIDAYS = re.compile(r"(?i),? \(?(?:except|excluding|not)(?: on)? (?:bank |public |federal )?holidays\)?")
+_TARGET_DAY = re.compile(r"(?i)\b(?:TARGET2?|T2) (?:business |working )?day")
+_SLASHED_DAYS = re.compile(rf"(?i)\b{day_rules.WEEKDAY}(?:/{day_rules.WEEKDAY})+\b")
+MAX_PAUSE_DAYS = 800
 _CRON_FIX = "Write minute, hour, day of the month, month, day of the week, such as 30 2 * * *."
 _MACROS = {
     "@hourly": "0 * * * *",
@@ -44,11 +51,6 @@ _LENGTH = re.compile(r"P(?:(\d{1,3})Y)?(?:(\d{1,4})M)?(?:\d+[WD])?(?:T.*)?")
 _CLOCK = re.compile(
     r"\b(?:at\s+)?(?:([01]?\d|2[0-3])(?::|\.|h)([0-5]\d)\s*(am|pm)?|(\d{1,2})\s*(am|pm)|(midnight|noon))\b"
 )
-_DAYS = {name: number for number, names in enumerate(
-    ("sunday sun", "monday mon", "tuesday tue", "wednesday wed", "thursday thu", "friday fri", "saturday sat")
-) for name in names.split()}  # fmt: skip
-_DAY = r"(?:" + "|".join(sorted(_DAYS, key=len, reverse=True)) + r")"
-_COUNTS = {"two": 2, "three": 3, "2": 2, "3": 3}
 _Step = tuple[int, timedelta]
 """The months and the remaining duration of an interval."""
 NextTimes = Callable[[datetime], Iterator[datetime]]
@@ -68,22 +70,37 @@ class Schedule:
     problems: tuple[tuple[str, str], ...] = ()
     """Problems, each with its fix."""
     runs: tuple[NextTimes, ...] = ()
+    is_extended: bool = False
+    """Whether it has a form that 0.9.0 didn't read. Nothing is checked by such a schedule unless the record asks."""
+    calendar: str = ""
+    lacks_calendar: bool = False
+    skips_holidays: bool = False
+
+    def iter_times_after(self, start: datetime) -> Iterator[datetime]:
+        times = heapq.merge(*(run(start) for run in self.runs))
+        return (moment for moment, _ in itertools.groupby(times))
 
     def list_times_after(self, start: datetime, count: int = 3) -> list[datetime]:
         """Return the next times in UTC."""
-        times = heapq.merge(*(run(start) for run in self.runs))
-        return [time for time, _ in itertools.islice(itertools.groupby(times), count)]
+        return list(itertools.islice(self.iter_times_after(start), count))
 
 
 @lru_cache(maxsize=256)
-def read(text: str) -> Schedule:
+def read(text: str, calendar: str = "") -> Schedule:
     """Parse one or several schedules, separated by semicolons. A time zone that is named once applies to all."""
-    without_zone, zone, unknown_zone = _split_zone(text)
+    plain_text, names_target = _TARGET_DAY.subn("business day", text)
+    if names_target:
+        calendar = business_days.TARGET
+    plain_text = _SLASHED_DAYS.sub(lambda days: days[0].replace("/", ", "), plain_text)
+    without_zone, zone, unknown_zone = _split_zone(plain_text)
     if unknown_zone:
         return _refuse(f"{unknown_zone} is not a time zone", "Write one such as Europe/Amsterdam, or UTC.")
     parts = [part for piece in without_zone.split(";") if (part := re.sub(r"^(?:also|and)\s+", "", piece.strip(" ,.")))]
-    schedules = [_parse_part(part_text, ZoneInfo(zone or "UTC")) for part_text in parts]
-    if not schedules or not all(schedule.is_understood for schedule in schedules):
+    schedules = [_parse_with_holidays(part_text, ZoneInfo(zone or "UTC"), calendar) for part_text in parts]
+    is_extended = plain_text != text or any(schedule.is_extended for schedule in schedules)
+    # A text that 0.9.0 accepted unread gets no error.
+    has_new_error = is_extended and any(schedule.problems for schedule in schedules)
+    if not schedules or has_new_error or not all(schedule.is_understood for schedule in schedules):
         return Schedule(is_understood=False, zone=zone)
     return Schedule(
         "; ".join(schedule.words for schedule in schedules if schedule.words),
@@ -91,6 +108,10 @@ def read(text: str) -> Schedule:
         is_by_clock=any(schedule.is_by_clock for schedule in schedules),
         problems=tuple(itertools.chain.from_iterable(schedule.problems for schedule in schedules)),
         runs=tuple(itertools.chain.from_iterable(schedule.runs for schedule in schedules)),
+        is_extended=is_extended,
+        calendar=calendar,
+        skips_holidays=bool(_EXCEPT_HOLIDAYS.search(text) or re.search(BUSINESS_DAY, plain_text.lower())),
+        lacks_calendar=any(schedule.lacks_calendar for schedule in schedules),
     )
 
 
@@ -113,13 +134,35 @@ def _split_zone(text: str) -> tuple[str, str, str]:
     return _ZONE.sub("", text), zone, ""
 
 
-def _parse_part(text: str, zone: ZoneInfo) -> Schedule:
+def _parse_with_holidays(text: str, zone: ZoneInfo, calendar: str) -> Schedule:
+    text, skips_holidays = _EXCEPT_HOLIDAYS.subn("", text)
+    schedule = _parse_part(text, zone, calendar)
+    if not skips_holidays:
+        return schedule
+    runs = tuple(_skip_holidays(run, zone, calendar) for run in schedule.runs if calendar)
+    words = schedule.words and f"{schedule.words}, except holidays"
+    return replace(schedule, words=words, runs=runs, is_by_clock=True, is_extended=True, lacks_calendar=not calendar)
+
+
+def _skip_holidays(run: NextTimes, zone: ZoneInfo, calendar: str) -> NextTimes:
+    def iter_times(start: datetime) -> Iterator[datetime]:
+        with contextlib.suppress(business_days.UnknownYear, OverflowError):
+            while moment := next(run(start), None):
+                day = moment.astimezone(zone).date()
+                if business_days.is_holiday(day, calendar):
+                    start = datetime.combine(day, time(23, 59, 59, fold=1), zone)
+                else:
+                    start = moment
+                    yield moment
+
+    return iter_times
+
+
+def _parse_part(text: str, zone: ZoneInfo, calendar: str) -> Schedule:
     if aws_cron := _AWS.fullmatch(text.strip()):
         return _parse_long_cron(f"0 {aws_cron[1]}", zone)
     if rate := _RATE.fullmatch(text.strip()):
         return _parse_interval(f"PT{rate[1]}{rate[2][0].upper()}" if rate[2].lower() != "day" else f"P{rate[1]}D")
-    if ("*-" in text or ".." in text) and (calendar := _CALENDAR.fullmatch(text.strip())):
-        return _parse_calendar(calendar, zone)
     expression = text.strip().strip("()")
     cron = _MACROS.get(expression.lower()) or ((match := _CRON.fullmatch(expression)) and match[1])
     if cron and all(_CRON_SIGNS.fullmatch(field.upper()) for field in cron.split()):
@@ -128,7 +171,36 @@ def _parse_part(text: str, zone: ZoneInfo) -> Schedule:
         return _parse_long_cron(expression, zone)
     if expression.startswith("P") or _REPEATING.fullmatch(expression):
         return _parse_interval(expression)
-    return _parse_words(expression.lower(), zone)
+    in_words = _parse_words(expression.lower(), zone, calendar)
+    # In systemd's 8,12:00, the 8 is an hour and no day of the month.
+    if _SYSTEMD_SIGN.search(expression) and (not in_words.is_understood or re.fullmatch(r"[\d,]+:\d\d", expression)):
+        return _parse_systemd(text.strip(), zone)
+    return in_words
+
+
+# --- systemd ----------------------------------------------------------------------------------------------------------
+
+
+def _parse_systemd(text: str, zone: ZoneInfo) -> Schedule:
+    is_basic = bool(_BASIC_SYSTEMD.fullmatch(text))
+    expression = re.sub(r"([A-Za-z]+)\.\.([A-Za-z]+)", _list_weekdays, text.removeprefix("OnCalendar="))
+
+    def iter_times(start: datetime) -> Iterator[datetime]:
+        times = (tick.astimezone(UTC) for tick in BaseIterator(expression, start.astimezone(zone).replace(fold=0)))
+        return (moment for moment in times if moment > start)
+
+    try:
+        next(iter_times(datetime(2024, 1, 1, tzinfo=UTC)))
+    except (OnCalendarError, StopIteration, ValueError):
+        if is_basic:
+            return _refuse(f"{text} is not a calendar expression", "Write it like Mon..Fri *-*-* 02:30.")
+        return Schedule(is_understood=False)
+    return Schedule("As in a systemd timer", is_by_clock=True, runs=(iter_times,), is_extended=not is_basic)
+
+
+def _list_weekdays(span: re.Match[str]) -> str:
+    """Records have ranges such as Sun..Thu, which systemd itself refuses."""
+    return ",".join(WEEKDAYS[day] for day in day_rules.parse_weekdays(f"{span[1]}-{span[2]}".lower())) or span[0]
 
 
 # --- cron -------------------------------------------------------------------------------------------------------------
@@ -140,6 +212,8 @@ def _parse_long_cron(text: str, zone: ZoneInfo) -> Schedule:
     Those of Quartz and Spring start with seconds and may end with a year. Those of AWS only add the year.
     """
     seconds, minute, hour, day, month, weekday, *years = text.upper().split()
+    if month == "?" and not years:
+        return _parse_long_cron(f"0 {text}", zone)
     if len(text.split()) > 7 or not all(_CRON_SIGNS.fullmatch(field) for field in (minute, hour, day, month, weekday)):
         return Schedule(is_understood=False)
     if re.search(r"(?<![#/A-Z])\d", weekday):
@@ -147,12 +221,13 @@ def _parse_long_cron(text: str, zone: ZoneInfo) -> Schedule:
         return _refuse(f"{weekday} is a different day of the week in Quartz and AWS than in Spring", fix)
     if not seconds.isdigit() or years not in ([], ["*"]) or re.search("[LW#]", weekday):
         return Schedule(is_understood=False)
-    return _parse_cron(" ".join("*" if field == "?" else field for field in (minute, hour, day, month, weekday)), zone)
-
-
-def _parse_calendar(match: re.Match[str], zone: ZoneInfo) -> Schedule:
-    days = (match[1] or "*").replace("..", "-").upper()
-    return _parse_cron(f"{int(match[4])} {int(match[3])} {(match[2] or '*').lstrip('0')} * {days}", zone)
+    expression = " ".join("*" if field == "?" else field for field in (minute, hour, day, month, weekday))
+    schedule = _parse_cron(expression, zone)
+    if schedule.problems or years or {day, weekday} & {"*", "?"}:
+        return schedule
+    # Only Spring takes both a day and a weekday. Unlike cron, it needs both to fit.
+    words = f"{_describe_cron(expression.removesuffix(weekday) + '*')}, if that is {weekday}"
+    return replace(schedule, words=words, runs=(_build_cron_times(expression, zone, needs_both_days=True),))
 
 
 def _parse_cron(expression: str, zone: ZoneInfo) -> Schedule:
@@ -183,16 +258,14 @@ def _has_fixed_times(expression: str) -> bool:
     return not re.match(r"\S+ (?:\*|\*/\d+) \* \* \*$", expression)
 
 
-def _build_cron_times(expression: str, zone: ZoneInfo, last_days: int = 0) -> NextTimes:
-    """`last_days` limits the times to that many days at the end of each month."""
-
+def _build_cron_times(expression: str, zone: ZoneInfo, *, needs_both_days: bool = False) -> NextTimes:
     def iter_times(start: datetime) -> Iterator[datetime]:
         # Calculated in local time, so that a time that occurs twice when the clocks change counts once.
-        ticks = croniter(expression, start.astimezone(zone).replace(tzinfo=None))
+        ticks = croniter(expression, start.astimezone(zone).replace(tzinfo=None), day_or=not needs_both_days)
         with contextlib.suppress(CroniterBadDateError, OverflowError):
             for tick in ticks.all_next(datetime):
                 exact = tick.replace(tzinfo=zone).astimezone(UTC)
-                if exact > start and (not last_days or (tick + timedelta(days=last_days)).month != tick.month):
+                if exact > start:
                     yield exact
 
     return iter_times
@@ -281,7 +354,7 @@ def _add_months(start: datetime, months: int) -> datetime:
 # --- words ------------------------------------------------------------------------------------------------------------
 
 
-def _parse_words(text: str, zone: ZoneInfo) -> Schedule:
+def _parse_words(text: str, zone: ZoneInfo, calendar: str) -> Schedule:
     """Parse schedules such as `daily at 02:30`, `every 15 minutes`, `Mondays and Thursdays at 04:00` or `12:00 on the
     last day of a month`.
     """
@@ -292,12 +365,25 @@ def _parse_words(text: str, zone: ZoneInfo) -> Schedule:
     clocks = [_parse_clock(match) for match in _CLOCK.finditer(text)]
     days = re.sub(r"[\s,]+", " ", _CLOCK.sub(" ", text)).strip()
     days = re.sub(r"(?: and| at| on)+$|^(?:at|on|and) ", "", re.sub(r"^(?:and )+", "", days)).strip()
-    rule = _parse_day_rule(days)
+    basic_rule = day_rules.parse_basic(days, calendar)
+    rule = basic_rule or day_rules.parse_extended(days, calendar)
     if rule is None or not clocks or None in clocks:
         return Schedule(is_understood=False)
-    fields, last_days = rule
-    runs = tuple(_build_cron_times(f"{clock[1]} {clock[0]} {fields}", zone, last_days) for clock in clocks if clock)
-    return Schedule(is_by_clock=True, runs=runs)
+    runs = tuple(_build_daily_times(rule, time(*clock), zone) for clock in clocks if clock)
+    return Schedule(is_by_clock=True, runs=runs, is_extended=basic_rule is None)
+
+
+def _build_daily_times(is_scheduled: day_rules.DayRule, clock: time, zone: ZoneInfo) -> NextTimes:
+    def iter_times(start: datetime) -> Iterator[datetime]:
+        with contextlib.suppress(business_days.UnknownYear, OverflowError):
+            day = last_day = start.astimezone(zone).date()
+            while (day - last_day).days < MAX_PAUSE_DAYS:
+                if is_scheduled(day) and (moment := datetime.combine(day, clock, zone).astimezone(UTC)) > start:
+                    last_day = day
+                    yield moment
+                day += timedelta(days=1)
+
+    return iter_times
 
 
 def _parse_clock(match: re.Match[str]) -> tuple[int, int] | None:
@@ -309,49 +395,3 @@ def _parse_clock(match: re.Match[str]) -> tuple[int, int] | None:
     if half:
         hour = hour % 12 + (12 if half == "pm" else 0)
     return (hour, minute)
-
-
-DayRule = tuple[str, int]
-_EVERY_DAY = r"(?:daily|nightly|every day|each day|every night|each night|)"
-_WORKING = r"(?:on |every |each )?(?:weekdays?|working days?|workdays?|business days?)"
-_MONTH = r"(?:of )?(?:a|the|each|every)? ?month"
-
-
-def _parse_day_rule(text: str) -> DayRule | None:
-    """Return the day of the month, month and day of the week in cron syntax, and `last_days`."""
-    if re.fullmatch(_EVERY_DAY, text):
-        return "* * *", 0
-    if re.fullmatch(_WORKING, text):
-        return "* * 1-5", 0
-    if re.fullmatch(r"(?:on |every |each )?weekends?", text):
-        return "* * 0,6", 0
-    if weekdays := _parse_weekdays(text):
-        return f"* * {weekdays}", 0
-    return _parse_day_of_month(text)
-
-
-def _parse_weekdays(text: str) -> str:
-    """Convert `every monday`, `mondays and thursdays` or `monday to friday` to cron's day of the week."""
-    day_names = re.sub(r"^(?:weekly )?(?:on )?(?:every |each )?", "", text)
-    span = re.fullmatch(rf"({_DAY})s?(?: to |-| through )({_DAY})s?", day_names)
-    if span:
-        first, last = _DAYS[span[1]], _DAYS[span[2]]
-        return ",".join(str(day % 7) for day in range(first, first + (last - first) % 7 + 1))
-    if not re.fullmatch(rf"{_DAY}s?(?:(?: and|,| or)* {_DAY}s?)*", day_names):
-        return ""
-    return ",".join(str(_DAYS[name]) for name in re.findall(_DAY, day_names))
-
-
-def _parse_day_of_month(text: str) -> DayRule | None:
-    match = re.fullmatch(rf"(?:monthly )?(?:on )?(?:the )?last (?:(two|three|2|3) )?days? {_MONTH}", text)
-    if match:
-        return "26-31 * *", _COUNTS.get(match[1] or "", 1)
-    match = re.fullmatch(rf"(?:monthly )?(?:on )?(?:the )?first day {_MONTH}|monthly", text)
-    if match:
-        return "1 * *", 0
-    match = re.fullmatch(
-        rf"(?:monthly )?(?:on )?(?:the )?(?:day )?(\d{{1,2}})(?:st|nd|rd|th)?(?: day)?(?: {_MONTH})?", text
-    )
-    if match and 1 <= int(match[1]) <= 31:
-        return f"{int(match[1])} * *", 0
-    return None

@@ -22,7 +22,7 @@ from .base import (
 )
 from .classification import Classification
 from .columns import MAX_COLUMNS, Column
-from .deadlines import Deadline
+from .deadlines import Deadline, NameDate
 from .error_rows import ErrorRow, choose_rows
 from .meanings import (
     BREAKS_ACCESS,
@@ -63,6 +63,7 @@ ParameterType = Literal["string", "integer", "number", "boolean", "array", "obje
 FileFormat = Literal["csv", "json", "ndjson", "xml", "parquet", "avro", "fixed_width", "edi"]
 ExchangeType = Literal["direct", "topic", "fanout", "headers"]
 Side = Literal["consumer", "provider"]
+FileExpected = Literal["each_day", "each_run"]
 Delimiter = Literal["comma", "semicolon", "tab", "pipe"]
 _SOURCE_CHANGE = OnChange(added="harmless", changed=Compared("source"), removed=BREAKS_USERS)
 
@@ -332,7 +333,13 @@ class Definition(Part):
     deadline: Deadline | None = optional_field(
         "04:00 Europe/Amsterdam", protocol="file", on_change=once_stated("not_compared")
     )
-    """Files: the latest time at which each file must arrive, with its time zone."""
+    """Files: such as 04:00 Europe/London, 09:00 UTC on the next business day, or 2 hours after each run."""
+    holiday_calendar: Line | None = optional_field("GB-ENG", protocol="file", on_change=NOT_COMPARED)
+    """Files: the country, region or market whose business days count, such as DE, GB-ENG, TARGET2 or NYSE."""
+    file_expected: FileExpected | None = optional_field("each_run", protocol="file", on_change=NOT_COMPARED)
+    """Files: whether each run has a deadline, or only the first run of each scheduled day."""
+    date_in_name: NameDate | None = optional_field("the same day", protocol="file", on_change=NOT_COMPARED)
+    """Files: a file only counts for a run with this date in its name, such as the same day or the previous day."""
     encryption: Line | None = optional_field(
         "PGP, with the reader's public key", protocol="file", on_change=NOT_COMPARED
     )

@@ -10,7 +10,7 @@ UNAVAILABLE_STATUSES = (502, 503)
 """The template retries these, and also lets them fail fast."""
 _METRIC = re.compile(
     r"integration_.+_(?:requests_total|files_total|error_rate|latency_p99_ms|circuit_open|dlq_depth|consumer_lag"
-    r"|calls_refused_percent|call_data_missing)"
+    r"|calls_refused_percent|call_data_missing|scheduled_file_missing)"
 )
 
 

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from ..alerts.signals import SIGNALS, find_signal
+from ..alerts.signals import MISSING_FILE, SIGNALS, find_signal
 from ..record import DesignRecord
 from ..record.monitoring import Metric
 from .usual import to_metric_part
@@ -13,6 +13,7 @@ _ALERTS = {
         {"condition": "above", "threshold": "50", "unit": "%", "lasting": "PT5M"},
     ),
     "call_data_missing": ("Alert on missing data", {"condition": "equals", "threshold": "1", "lasting": "PT15M"}),
+    "scheduled_file_missing": ("Alert on a missing file", {"condition": "equals", "threshold": "1", "lasting": "PT0S"}),
 }
 
 
@@ -23,13 +24,14 @@ class FurtherMetric:
 
 
 def list_further_metrics(record: DesignRecord, slug: str) -> list[FurtherMetric]:
-    """Return those that a record with calls doesn't have yet."""
-    if not any(contract.traits.is_call for contract in record.contracts):
-        return []
+    """Return those that fit the record's contracts, and that it doesn't have yet."""
+    has_calls = any(contract.traits.is_call for contract in record.contracts)
+    has_deadline = any(contract.protocol == "file" and contract.definition.deadline for contract in record.contracts)
     signals = {find_signal(metric.name or "") for metric in record.monitoring.metrics}
     offers = []
     for ending, (title, condition) in _ALERTS.items():
-        if SIGNALS[ending] not in signals:
+        fits = has_deadline if SIGNALS[ending] is MISSING_FILE else has_calls
+        if fits and SIGNALS[ending] not in signals:
             fields = {"name": f"integration_{to_metric_part(slug)}_{ending}", "type": "gauge", "severity": "high"}
             offers.append(FurtherMetric(title, Metric.model_validate(fields | condition)))
     return offers

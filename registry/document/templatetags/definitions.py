@@ -10,8 +10,10 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from registry.design.definitions import due_times, files, graphql, layouts, properties, routing, schedules, sources
+from registry.design.definitions.timing_questions import Question, list_questions
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Definition
+from registry.document.next_runs import Preview, build_preview
 from registry.document.pictures import message_picture
 from registry.document.pictures.policy_picture import draw as draw_policy
 from registry.document.proto_tables import ProtoTables, TypeLink, build_tables
@@ -122,10 +124,13 @@ def next_times(text: str) -> list[datetime]:
 
 
 @register.filter
-def explain_deadline(definition: Definition) -> str:
-    if not definition.deadline:
-        return ""
-    return due_times.explain_deadline(definition.schedule or "", definition.deadline, timezone.now().date())
+def preview_runs(definition: Definition) -> Preview:
+    return build_preview(due_times.Timing.of(definition), timezone.now())
+
+
+@register.filter
+def timing_questions(definition: Definition) -> list[Question]:
+    return list_questions(due_times.Timing.of(definition), timezone.now().date())
 
 
 @register.filter

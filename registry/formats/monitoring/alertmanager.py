@@ -10,7 +10,7 @@ from typing import Any
 
 from registry.design.alerts.listing import FAILING_CALL_ALERTS, Alert
 from registry.design.alerts.routes import Plan, Route, can_page_in
-from registry.design.alerts.signals import CUSTOM, MISSING_DATA, REFUSED_CALLS, SIGNALS
+from registry.design.alerts.signals import CUSTOM, MISSING_DATA, MISSING_FILE, REFUSED_CALLS, SIGNALS
 
 from .outages import is_about_outage
 from .subject import Subject
@@ -23,7 +23,7 @@ UNROUTED = "unrouted"
 REGISTRY = "integration registry"
 GROUP_BY = ["integration", "environment", "alertname", "severity"]
 _NAMES = {*FAILING_CALL_ALERTS, *(signal.alert for signal in (*SIGNALS.values(), CUSTOM))}
-ALWAYS_MATCHED = _NAMES - {REFUSED_CALLS.alert, MISSING_DATA.alert}
+ALWAYS_MATCHED = _NAMES - {REFUSED_CALLS.alert, MISSING_DATA.alert, MISSING_FILE.alert}
 """The alert names that every route matches. Other names are only added to routes that have such an alert.
 
 Changed matchers would give each open incident a new key.

@@ -1,7 +1,15 @@
 """The series that each kind of alert reads. Without them, its rule is evaluated but can never fire."""
 
 from registry.design.alerts.listing import Alert
-from registry.design.alerts.signals import CUSTOM, MISSING_DATA, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK, Signal
+from registry.design.alerts.signals import (
+    CUSTOM,
+    MISSING_DATA,
+    MISSING_FILE,
+    REFUSED_CALLS,
+    SIGNALS,
+    SYNTHETIC_CHECK,
+    Signal,
+)
 
 from . import observed_rules
 
@@ -19,6 +27,7 @@ INPUTS: dict[Signal, list[tuple[str, ...]]] = {
     SIGNALS["consumer_lag"]: [(OWN_NAME,)],
     REFUSED_CALLS: [("registry_integration_refused_total", INSTANCES)],
     MISSING_DATA: [(OWN_NAME,)],
+    MISSING_FILE: [("registry_file_missing",)],
     SYNTHETIC_CHECK: [("registry_synthetic_check_up",)],
     CUSTOM: [(OWN_NAME,)],
 }

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from registry.design.alerts.signals import REFUSED_CALLS, SIGNALS, Signal
+from registry.design.alerts.signals import MISSING_FILE, REFUSED_CALLS, SIGNALS, Signal
 
 BY_CONTRACT = "by (integration, environment, contract)"
 HOLD = "10m"
@@ -60,5 +60,6 @@ QUERIES: dict[Signal, Callable[[str], str]] = {
     SIGNALS["dlq_depth"]: _build_dead_letter_query,
     SIGNALS["consumer_lag"]: _build_lag_query,
     REFUSED_CALLS: _build_refusal_query,
+    MISSING_FILE: lambda selector: _hold(f"max {BY_CONTRACT}", f"registry_file_missing{selector}"),
 }
 """Each returns the PromQL expression for a selector."""

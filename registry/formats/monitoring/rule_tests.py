@@ -9,7 +9,7 @@ from decimal import ROUND_UP, Context, Decimal
 from typing import Any
 
 from registry.design.alerts.listing import BUDGET, Alert, format_decimal
-from registry.design.alerts.signals import CUSTOM, MISSING_DATA, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK
+from registry.design.alerts.signals import CUSTOM, MISSING_DATA, MISSING_FILE, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK
 
 from .prometheus_rules import build_annotations, describe
 from .subject import Subject
@@ -24,6 +24,7 @@ CALLS = 10**9
 GAUGES = {
     SIGNALS["circuit_open"]: "registry_integration_circuit_open",
     SYNTHETIC_CHECK: "registry_synthetic_check_up",
+    MISSING_FILE: "registry_file_missing",
 }
 """The signals whose value is a metric with a contract."""
 EVERY_MINUTES = 5

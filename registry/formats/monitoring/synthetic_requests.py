@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from urllib.parse import urlsplit
 
 from registry.design.definitions import paths, schedules
+from registry.design.definitions.due_times import Timing
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.websockets import to_handshake_url
@@ -50,8 +51,10 @@ class SyntheticRequest:
     """The gRPC service, the exchange, or the pattern of file names."""
     scopes: tuple[str, ...] = ()
     frame_schemas: tuple[str, ...] = ()
-    schedule: str = ""
+    timing: Timing | None = None
     """When files are written."""
+    excused: tuple[tuple[datetime, datetime], ...] = ()
+    """The periods whose runs need no file."""
 
     @property
     def limit_s(self) -> float:
@@ -120,7 +123,8 @@ def build_synthetic_request(
 def get_trigger(record: DesignRecord, environment: str) -> str:
     """Return how often an environment is tested, if the record states it as a time."""
     trigger = next((entry.trigger for entry in record.testing.environments if entry.name == environment), None)
-    return trigger if trigger and schedules.read(trigger).runs else DEFAULT_TRIGGER
+    schedule = schedules.read(trigger or "")
+    return trigger if trigger and schedule.runs and not schedule.is_extended else DEFAULT_TRIGGER
 
 
 def compute_next_run(trigger: str, after: datetime, share: float) -> datetime:
@@ -167,9 +171,8 @@ def _build_folder_request(request: SyntheticRequest, contract: Contract, path: s
     url = _join_url(f"{scheme}://{match[2]}", path or match[3] or "")
     probe = FILE_PROBES[scheme]
     pattern = files.file_pattern or ""
-    schedule = files.schedule or ""
     method = "HEAD" if probe == "http" else "LIST"
-    return replace(request, method=method, url=url, probe=probe, subject=pattern, schedule=schedule)
+    return replace(request, method=method, url=url, probe=probe, subject=pattern, timing=Timing.of(files))
 
 
 def _join_url(base: str, path: str) -> str:

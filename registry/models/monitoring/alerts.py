@@ -9,7 +9,7 @@ from django.db.models import ExpressionWrapper, F, Q
 from django.utils import timezone
 
 from registry.design.alerts.listing import FAILING_CALL_ALERTS
-from registry.design.alerts.signals import MISSING_DATA
+from registry.design.alerts.signals import MISSING_DATA, MISSING_FILE
 from registry.telemetry.current import Reading
 
 from ..authoring.integrations import Integration
@@ -20,7 +20,7 @@ REPEATED_WITHIN = timedelta(hours=24)
 """Alertmanager repeats alerts that are still firing, by default every four hours."""
 READING_LASTS = timedelta(minutes=3)
 """How long a reading of Prometheus or Alertmanager counts. There is one every 30 seconds."""
-UNRELATED_TO_RELEASES = (MISSING_DATA.alert,)
+UNRELATED_TO_RELEASES = (MISSING_DATA.alert, MISSING_FILE.alert)
 """The alerts that say nothing about a version."""
 
 

@@ -1,5 +1,6 @@
 """The judges' last answers, for pages about many integrations. A worker keeps them current (ADR 69)."""
 
+from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Q
 
@@ -22,6 +23,8 @@ class Judgement(models.Model):
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
     environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+", db_index=False)
     judged_at = models.DateTimeField(db_index=True)
+    punctual_contracts = ArrayField(models.TextField(), default=list, db_default=[])
+    """The contracts whose files are proven to be in time."""
     fingerprint = models.BigIntegerField()
     """Of the evidence. When it changes, the next judgement doesn't wait for its turn."""
     due_at = models.DateTimeField(null=True)

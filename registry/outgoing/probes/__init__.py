@@ -36,7 +36,7 @@ def run(request: SyntheticRequest, access: Access, issuer: Issuer | None = None)
             started = time.monotonic()
         entries = probe(request, access)
         if entries is not None and (listing := build_listing(request, entries)):
-            require_recent(request, listing)
+            require_recent(request, listing, datetime.now(UTC))
     except CredentialsError as error:
         return Result(0, str(error), lacks_credentials=True)
     except BlockedAddressError as error:

@@ -69,6 +69,8 @@ LABELS: dict[str, str] = {
     "contract.broken": "Contract broken in production",
     "contract.recovered": "Contract recovered in production",
     "file.delivered": "A job reported a file",
+    "file.excused": "A file was excused",
+    "file.excuse_withdrawn": "The excuse for a file was withdrawn",
     "file.late": "A file missed its deadline",
     "source.letters_arrived": "Dead letters arrived in a quiet queue",
     "source.defined": "Dead-letter source added",

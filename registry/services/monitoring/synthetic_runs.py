@@ -2,7 +2,7 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from functools import lru_cache
 from pathlib import Path
@@ -26,9 +26,9 @@ from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.outgoing import probes
 from registry.outgoing.probes import Access, Result
 from registry.outgoing.probes.tokens import Issuer
+from registry.services.file_deliveries import excuses, recording
 from registry.services.live import checked_versions
 from registry.services.monitoring import synthetic_checks
-from registry.services.monitoring.files import recording
 
 BATCH = 100
 THREADS = 25
@@ -92,6 +92,7 @@ def _claim() -> list[tuple[SyntheticCheck, RunPlan]]:
         revisions = Revision.objects.filter(pk__in={check.checked_id for check in checks})
         hashes = dict(revisions.values_list("pk", "content_hash"))
         brokers = synthetic_checks.load_amqp_brokers() if checks else {}
+        excused = excuses.load_periods({check.integration_id for check in checks})
         claimed: list[tuple[SyntheticCheck, RunPlan]] = []
         for check in checks:
             plan = _build_plan(
@@ -102,6 +103,8 @@ def _claim() -> list[tuple[SyntheticCheck, RunPlan]]:
                 check.path,
                 brokers.get(check.environment_id, ()),
             )
+            if plan.request and (periods := excused.get((check.integration_id, check.environment_id, check.contract))):
+                plan = replace(plan, request=replace(plan.request, excused=tuple(periods)))
             # Releases up to 0.8.0 didn't keep their checks on the served version.
             checked_versions.follow(check, plan.target_hash)
             check.due_at = compute_next_run(plan.trigger, now, check.pk * GOLDEN_RATIO % 1)

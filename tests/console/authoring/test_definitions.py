@@ -105,18 +105,22 @@ def test_file_definition_shows_example_names_and_next_runs(browser: Client, writ
     assert "Format CSV" in page_text
     assert "File encoding UTF-8 Delimiter Tab" in page_text
     assert "30 2 * * * Europe/Amsterdam At 02:30, every day" in page_text
-    assert re.search(r"Next runs, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
+    assert re.search(
+        r"Next runs \(Europe/Amsterdam\) Example name (\w{3} \d+ \w{3} \d+, 0[23]:30 settlement-0001.csv ){5}",
+        page_text,
+    )
 
 
 @pytest.mark.parametrize(
     ("schedule", "is_overnight"),
     [("daily at 23:00 UTC", True), ("daily at 02:00 UTC", False), ("every morning", False), (None, False)],
 )
-def test_only_an_overnight_deadline_is_explained(
+def test_next_runs_show_an_overnight_deadline_on_the_next_day(
     browser: Client, write: Any, schedule: str | None, is_overnight: bool
 ) -> None:
     write({"protocol": "file", "definition": {"schedule": schedule, "deadline": "04:00 UTC"}})
-    assert ("The file is due on the day after" in read(browser)) == is_overnight
+    days = re.findall(r"(\w{3}) \d+ \w{3} \d{4}(?:, \d\d:\d\d)? (\w{3}) \d+ \w{3}, ", read(browser))
+    assert sum(run_day != due_day for run_day, due_day in days) == (5 if is_overnight else 0)
 
 
 @pytest.mark.parametrize(("clock", "is_late"), [("04:00", False), ("04:30", True), ("05:00", True), ("05:30", False)])

@@ -9,6 +9,14 @@ from ...record.findings import Severity
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 
+_TIMING_FIXES = {
+    due_times.Obstacle.UNKNOWN_CALENDAR: ("holiday_calendar", "Write a code such as DE, GB-ENG, TARGET2 or NYSE."),
+    due_times.Obstacle.NO_TIMES: ("deadline", "Write a schedule like weekdays at 08:00 and 12:00 Europe/London."),
+    due_times.Obstacle.TOO_MANY: ("deadline", "Expect a file each day, or schedule at most one every 15 minutes."),
+    due_times.Obstacle.TOO_MANY_WAITING: ("deadline", "Expect a file each day, or choose an earlier deadline."),
+    due_times.Obstacle.UNDATED_NAME: ("date_in_name", "Add one such as YYYYMMDD, or remove the date in name."),
+}
+
 
 def _read_proto(scope: Scope[Definition]) -> proto.ParseResult | None:
     text = scope.part.proto
@@ -230,10 +238,14 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
     schedule = schedules.read(scope.part.schedule)
     for problem, fix in schedule.problems:
         yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
-    has_days = scope.part.deadline and due_times.read_days(scope.part.schedule, scope.part.deadline)
-    if not schedule.is_understood and not has_days:
+    timetable = due_times.read(due_times.Timing.of(scope.part))
+    if timetable.obstacle in _TIMING_FIXES:
+        field, fix = _TIMING_FIXES[timetable.obstacle]
+        yield "schedule-invalid", field, f"{timetable.obstacle}.", fix
+    if not timetable.schedule.is_understood:
         fix = "Write it like “daily at 02:30 Europe/Amsterdam” or “monthly on the 25th at 09:00 UTC”."
         yield "schedule-unread", "schedule", "The registry can't read this schedule.", fix
-    if schedule.is_by_clock and not schedule.zone:
+    if schedule.is_by_clock and not timetable.schedule.zone:
+        severity = Severity.HINT if schedule.is_extended else None
         fix = "Add one such as Europe/Amsterdam, or UTC."
-        yield "schedule-zone-missing", "schedule", "The schedule has no time zone.", fix
+        yield "schedule-zone-missing", "schedule", "The schedule has no time zone.", fix, severity

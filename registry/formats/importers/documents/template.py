@@ -206,6 +206,9 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
             field: ("contract.definition", single_parser(field))
             for field in ("deadline", "encryption", "completeness", "acknowledgement")
         },
+        "holiday calendar": ("contract.definition", single_parser("holiday_calendar")),
+        "file expected": ("contract.definition", build_choice_parser("file_expected", contracts.FileExpected)),
+        "date in name": ("contract.definition", single_parser("date_in_name")),
         "first load": ("contract.definition", single_parser("first_load")),
         "bad file": ("contract.definition", single_parser("bad_file")),
         "idempotent by its nature": ("contract", single_parser("idempotent_by_nature", parse_flag)),

@@ -11,6 +11,7 @@ from registry.models import Override, PendingPromotion, Person, Release, Release
 from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import compared_contracts, outbox
 from registry.services.audit import events
+from registry.services.file_deliveries import settling
 from registry.services.live import checked_versions
 from registry.services.live.plans import endings
 from registry.services.live.plans.obstacles import RELEASE_TO_ALL
@@ -59,6 +60,9 @@ def apply_plans(plans: Sequence[Plan], *, by: Person) -> list[Release]:
     releasing = list(_iter_releasing(plans))
     if not releasing:
         return []
+    for plan in releasing:
+        if plan.before.revision and plan.after.revision and plan.before.revision != plan.after.revision:
+            settling.hand_over(plan.environment, plan.before.revision, plan.after.revision)
     # Counters are locked in a fixed order, and before the audit log, which avoids deadlocks.
     counters = {key: _increment_counter(key) for key in sorted(plan.environment.pk for plan in releasing)}
     releases = []

@@ -8,10 +8,18 @@ from itertools import zip_longest
 from django.utils import timezone
 
 from registry.design.alerts.listing import Alert
-from registry.design.alerts.signals import LATENCY_BUCKETS_MS, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK, Signal
-from registry.models import HealthPoint, Integration, SyntheticCheck, TrafficTotal, sql
+from registry.design.alerts.signals import (
+    LATENCY_BUCKETS_MS,
+    MISSING_FILE,
+    REFUSED_CALLS,
+    SIGNALS,
+    SYNTHETIC_CHECK,
+    Signal,
+)
+from registry.models import FileFeed, HealthPoint, Integration, SyntheticCheck, TrafficTotal, sql
 from registry.models.monitoring import history
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, select_health
+from registry.services.file_deliveries.metric import iter_samples
 from registry.services.monitoring.waiting_letters import WAITING
 from registry.telemetry.current import SDK, WINDOW_S, Reading
 from registry.telemetry.percentiles import estimate_percentile
@@ -97,6 +105,11 @@ def _measure_checks(integration_id: int, alert: Alert) -> Levels:
         yield check.environment_id, REACHED if check.outcome == SyntheticCheck.Outcome.FAILED else 0
 
 
+def _measure_files(integration_id: int, alert: Alert) -> Levels:
+    for feed, is_missing in iter_samples(FileFeed.objects.filter(integration=integration_id)):
+        yield feed.environment_id, REACHED if is_missing else 0
+
+
 MEASURES: dict[Signal, Callable[[int, Alert], Levels]] = {
     SIGNALS["requests_total"]: partial(_measure_readings, _rate_requests),
     SIGNALS["error_rate"]: partial(_measure_readings, _rate_failures),
@@ -106,4 +119,5 @@ MEASURES: dict[Signal, Callable[[int, Alert], Levels]] = {
     SIGNALS["consumer_lag"]: partial(_measure_messages, _LAG),
     REFUSED_CALLS: partial(_measure_readings, _rate_refusals),
     SYNTHETIC_CHECK: _measure_checks,
+    MISSING_FILE: _measure_files,
 }

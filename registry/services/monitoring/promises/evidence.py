@@ -29,12 +29,12 @@ from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.messages import Consumption, RunningConsumers, load_consumption, load_running_consumers
+from registry.services.file_deliveries.histories import load_histories
+from registry.services.file_deliveries.punctuality import FileHistory, list_terms
 from registry.services.live import board, standing_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
 from registry.services.monitoring.alerting.states import AlertState, check_alerts, count_unsigned_alerts
-from registry.services.monitoring.files.histories import load_histories
-from registry.services.monitoring.files.punctuality import FileHistory, Terms
 from registry.services.monitoring.promises.promise import Kind
 from registry.services.monitoring.promises.queues import QUEUE
 from registry.support.page_paths import build_path
@@ -214,10 +214,7 @@ def _add_tests(by_id: dict[int, Evidence], environment: Environment) -> None:
 def _add_files(by_id: dict[int, Evidence], environment: Environment) -> None:
     all_terms = []
     for key, evidence in by_id.items():
-        for contract in evidence.record.contracts:
-            if contract.protocol == "file" and contract.name:
-                schedule, deadline = contract.definition.schedule, contract.definition.deadline
-                all_terms.append(Terms(key, environment.pk, contract.name, schedule or "", deadline or ""))
+        all_terms += list_terms(key, environment.pk, evidence.record)
     for file_history in load_histories(all_terms, timezone.now()):
         by_id[file_history.terms.integration_id].files.append(file_history)
 

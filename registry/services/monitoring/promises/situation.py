@@ -8,7 +8,7 @@ from django.db.models import JSONField
 from django.utils import timezone
 
 from registry.design.alerts.listing import FAILING_CALL_ALERTS
-from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
+from registry.design.alerts.signals import MISSING_FILE, SIGNALS, SYNTHETIC_CHECK
 from registry.models import Alert
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.conditions import Level
@@ -25,6 +25,7 @@ FIELDS = ("slug", "health", "facts")
 _ALERTS_OF_KIND = {
     Kind.CALLS: FAILING_CALL_ALERTS,
     Kind.SYNTHETIC_CHECK: (SYNTHETIC_CHECK.alert,),
+    Kind.FILE: (MISSING_FILE.alert,),
     Kind.DEAD_LETTER_QUEUE: (SIGNALS["dlq_depth"].alert,),
 }
 _OWN_ROWS = "integration_id = asked.integration AND environment_id = ANY(asked.environments)"
@@ -40,6 +41,9 @@ _FACTS = f"""
             WHERE {_OWN_ROWS} AND ended_at IS NULL AND asked.overdue_at > CASE
                 WHEN judged_at IS NOT NULL THEN least(due_at, (SELECT max(judged_at) FROM registry_judgement))
                 WHEN EXISTS (SELECT FROM registry_judgement) THEN started_at END),
+        'punctual', ARRAY(
+            SELECT jsonb_build_array(environment_id, unnest(punctual_contracts)) FROM registry_judgement
+            WHERE {_OWN_ROWS}),
         'alerts', ARRAY(
             SELECT to_jsonb(alert) FROM registry_alert alert
             WHERE integration_id = asked.integration AND coalesce(environment_id = ANY(asked.environments), true)
@@ -77,6 +81,9 @@ class Situation:
             self._add_alert(_parse_alert(columns))
         self.conditions.sort(key=lambda condition: condition.level)
         self.problems = [condition for condition in self.conditions if condition.is_problem]
+
+    def is_punctual(self, environment_id: int, contract: str) -> bool:
+        return environment_id not in self.overdue_ids and [environment_id, contract] in self.facts["punctual"]
 
     def _build_path(self, page: str, environment_id: int | None) -> str:
         if environment_id is None:

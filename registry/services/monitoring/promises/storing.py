@@ -14,7 +14,7 @@ from django.utils import timezone
 from registry.delivery.uptake import GRACE_PERIOD
 from registry.models import Environment, Integration, Judgement, LivePeriod, StoredCondition, sql
 from registry.models.live.instances import SILENT_AFTER
-from registry.services.monitoring.promises import listing
+from registry.services.monitoring.promises import files, listing
 from registry.services.monitoring.promises.condition import Condition, to_condition
 from registry.services.monitoring.promises.evidence import Evidence, load_evidence
 from registry.services.monitoring.promises.promise import Kind
@@ -35,7 +35,7 @@ _PLACES = """
             WHERE reported_at >= %(running_since)s AND postponements <> '[]'
         UNION ALL SELECT integration_id, environment_id, (id, outcome, is_paused, detail = '')::text
             FROM registry_syntheticcheck
-        UNION ALL SELECT integration_id, environment_id, (listed_at,
+        UNION ALL SELECT integration_id, environment_id, (listed_at, settled_at,
             (SELECT max(arrived_at) FROM registry_filedelivery WHERE feed_id = feed.id))::text
             FROM registry_filefeed feed
         UNION ALL SELECT integration_id, environment_id, (id, accepted_until)::text FROM registry_observation
@@ -85,6 +85,7 @@ def _judge(environment: Environment, fingerprints: dict[int, int]) -> None:
     judgements, rows = [], []
     for key, evidence in load_evidence(integrations, environment).items():
         place: dict[str, Any] = {"integration_id": key, "environment": environment, "fingerprint": fingerprints[key]}
+        place["punctual_contracts"] = files.list_punctual_contracts(evidence, now)
         judgements.append(Judgement(**place, judged_at=now, due_at=_find_due_time(evidence, now)))
         rows += [StoredCondition(integration_id=key, **asdict(condition)) for condition in _ask_judges(evidence, now)]
     with transaction.atomic():
@@ -99,7 +100,7 @@ def _judge(environment: Environment, fingerprints: dict[int, int]) -> None:
             judgements,
             update_conflicts=True,
             unique_fields=("integration", "environment"),
-            update_fields=("judged_at", "fingerprint", "due_at"),
+            update_fields=("judged_at", "fingerprint", "due_at", "punctual_contracts"),
         )
 
 
@@ -117,5 +118,5 @@ def _ask_judges(evidence: Evidence, now: datetime) -> list[Condition]:
 
 def _find_due_time(evidence: Evidence, now: datetime) -> datetime | None:
     times = [evidence.release.released_at + GRACE_PERIOD]
-    times += [history.due_files[-1].due_at for history in evidence.files if history.due_files]
+    times += [history.next_run.due_at for history in evidence.files if history.next_run]
     return min((moment for moment in times if moment >= now), default=None)

@@ -11,9 +11,22 @@ from registry.design import secret_text
 from registry.design.definitions.files import read as read_pattern
 from registry.design.record.base import MAX_LINE_LENGTH
 from registry.design.record.contracts import Contract
-from registry.models import Environment, FileDelivery, FileFeed, Integration, LivePeriod, SyntheticCheck, System
+from registry.models import (
+    Environment,
+    FileDelivery,
+    FileExcuse,
+    FileFeed,
+    FileRun,
+    Integration,
+    LivePeriod,
+    SyntheticCheck,
+    System,
+)
+from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.outgoing.probes.folders import Listing
+from registry.services import locks
 from registry.services.audit import events
+from registry.services.file_deliveries import settling
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, NotAllowed
 
@@ -35,12 +48,16 @@ def report(
     """Record a file that has arrived, by default now. A report with the same name and time changes nothing."""
     now = timezone.now()
     stated_at = arrived_at or now
+    locks.lock_integration(integration.pk)
     contracts = _list_file_contracts(integration, environment, by)
     names = sorted({own.name or "" for own in contracts})
     if not names:
         raise Conflict(f"{environment.name} serves no contract for files.", "Release a version that has one.")
     if not contract and len(names) == 1:
         [contract] = names
+    if contract not in names:
+        feeds = FileFeed.objects.filter(integration=integration, environment=environment, contract__in=names)
+        contract = next((feed.contract for feed in feeds if contract in feed.former_names), contract)
     validator = Validator()
     if contract not in names:
         validator.add_error("contract", "names no contract for files", f"Write {' or '.join(names)}.")
@@ -67,6 +84,7 @@ def report(
     defaults = {"arrived_at": min(stated_at, now), "source": by.slug}
     delivery, is_new = feed.deliveries.get_or_create(name=name, stated_at=stated_at, defaults=defaults)
     if is_new:
+        settling.settle([feed.pk], changed_at=delivery.arrived_at)
         details = {"environment": environment.slug, "contract": contract, "arrived_at": delivery.arrived_at.isoformat()}
         subject = f"integration/{integration.slug}"
         events.record("file.delivered", by=by, integration=integration, subject=subject, data=details)
@@ -99,13 +117,27 @@ def store_listing(check: SyntheticCheck, listing: Listing, started_at: datetime)
             FileDelivery(feed=feed, name=name, stated_at=changed_at, arrived_at=arrived_at, source=FOLDER_CHECK)
         )
     FileDelivery.objects.bulk_create(deliveries)
+    if _has_gap(feed, check, listing, now):
+        feed.resumed_at = started_at
+    changed_at = min([feed.listed_at or now, *(delivery.arrived_at for delivery in deliveries)])
     feed.listed_since = feed.listed_since or started_at
     feed.listed_at, feed.folder_hash = started_at, listing.folder_hash
     feed.save()
+    settling.settle([feed.pk], changed_at=changed_at)
+
+
+def _has_gap(feed: FileFeed, check: SyntheticCheck, listing: Listing, now: datetime) -> bool:
+    """Whether listings were left out. That hides nothing if the folder keeps its files."""
+    if feed.listed_at is None or any(changed_at <= feed.listed_at for _, changed_at in listing.files):
+        return False
+    interval = (check.due_at or now) - now
+    return now - feed.listed_at > 2 * interval + MAX_DELAY
 
 
 def prune(now: datetime) -> None:
     FileDelivery.objects.filter(stated_at__lt=now - RETENTION).delete()
+    FileRun.objects.filter(due_at__lt=now - RETENTION).delete()
+    FileExcuse.objects.filter(ends_at__lt=now - RETENTION).delete()
 
 
 def _lock_feed(integration_id: int, environment_id: int, contract: str) -> FileFeed:

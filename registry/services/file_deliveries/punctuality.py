@@ -1,0 +1,186 @@
+"""Compares deliveries with their deadlines. Nothing here reads the database or the clock."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+from functools import lru_cache
+from math import ceil
+from pathlib import PureWindowsPath
+from typing import NamedTuple
+
+from registry.design.definitions import due_times, files
+from registry.design.record import DesignRecord
+from registry.design.record.durations import format_seconds
+from registry.models import FileExcuse, FileFeed, FileRun
+
+Outcome = FileRun.Outcome
+MONTHLY = timedelta(days=25)
+
+
+class Arrival(NamedTuple):
+    at: datetime
+    name: str
+    source: str
+    is_repeated: bool = False
+    """Whether a file with this name came before."""
+    taken_by: Sequence[str] = ()
+    """The timing hashes of the stored runs that it counts for."""
+
+
+class Terms(NamedTuple):
+    """What the served version says about one contract."""
+
+    integration_id: int
+    environment_id: int
+    contract: str
+    timing: due_times.Timing
+
+    @property
+    def timetable(self) -> due_times.Timetable:
+        return due_times.read(self.timing)
+
+
+def list_terms(integration_id: int, environment_id: int, record: DesignRecord) -> list[Terms]:
+    return [
+        Terms(integration_id, environment_id, contract.name, due_times.Timing.of(contract.definition))
+        for contract in record.contracts
+        if contract.protocol == "file" and contract.name
+    ]
+
+
+def describe_margin(run: FileRun) -> str:
+    if run.arrived_at is None:
+        return ""
+    seconds = ceil(abs(run.arrived_at - run.due_at).total_seconds())
+    return f"{format_seconds(seconds // 60 * 60 or seconds)} {'late' if run.arrived_at > run.due_at else 'early'}"
+
+
+@dataclass(slots=True)
+class FileHistory:
+    terms: Terms
+    feed: FileFeed
+    """It isn't stored until something is reported, listed or excused."""
+    now: datetime
+    last_arrivals: list[Arrival] = field(default_factory=list)
+    """The newest first."""
+    runs: list[FileRun] = field(default_factory=list)
+    """The last ones and the next, the oldest first."""
+    open_runs: list[FileRun] = field(default_factory=list)
+    """Those of `runs` that are judged now. The others have their stored outcome."""
+    excuses: list[FileExcuse] = field(default_factory=list)
+
+    @property
+    def has_source(self) -> bool:
+        return bool(self.feed.reported_since or self.feed.listed_since)
+
+    @property
+    def passed_runs(self) -> list[FileRun]:
+        return [run for run in self.runs if run.due_at < self.now]
+
+    @property
+    def next_run(self) -> FileRun | None:
+        return next((run for run in self.runs if run.due_at >= self.now), None)
+
+    @property
+    def deciding_run(self) -> FileRun | None:
+        """The run that says how the contract stands: the last one, unless another of its day was missed."""
+        runs = [run for run in self.runs if run.due_at < self.now or self._is_delivered_early(run)]
+        if not runs or (self.next_run is None and runs[-1].closes_at < self.now):
+            return self.next_run
+        last = runs[-1]
+        midnight = last.due_at.astimezone(self.terms.timetable.zone).replace(hour=0, minute=0, second=0)
+        since = min(midnight, last.arrived_at or midnight)
+        misses = [run for run in runs if run.is_missed and run.due_at >= since]
+        return max(misses, key=lambda run: (run.outcome == Outcome.MISSING, run.due_at), default=last)
+
+    def has_lost_sight_of(self, run: FileRun) -> bool:
+        """Whether only a folder check watches, and it has listed nothing since this run's deadline."""
+        is_listed = self.feed.listed_at and self.feed.listed_at >= run.due_at
+        return run.outcome == Outcome.NOT_WATCHED and not (self.feed.reported_since or is_listed)
+
+    def _is_delivered_early(self, run: FileRun) -> bool:
+        """The file of a later day says nothing about today's."""
+        is_current = not run.name_time or run.scheduled_at - due_times.EARLINESS <= self.now
+        return run.outcome == Outcome.IN_TIME and is_current
+
+    def judge(self, arrivals: Iterable[Arrival]) -> None:
+        """Give each open run its file and its outcome. The oldest arrival comes first."""
+        runs_by_timing = defaultdict(list)
+        for run in self.open_runs:
+            run.arrived_at, run.file_name, run.source = None, "", ""
+            runs_by_timing[run.timing_hash].append(run)
+        for arrival in arrivals:
+            for timing_hash in runs_by_timing.keys() - arrival.taken_by:
+                if chosen := _choose_run(runs_by_timing[timing_hash], arrival):
+                    chosen.arrived_at, chosen.file_name, chosen.source = arrival.at, arrival.name, arrival.source
+        for run in self.open_runs:
+            reasons = (own.reason for own in self.excuses if own.starts_at <= run.scheduled_at <= own.ends_at)
+            run.excuse = next(reasons, "")
+            run.is_watched = run.is_watched or self._is_watched(run)
+            run.outcome = self._decide(run)
+
+    def _is_watched(self, run: FileRun) -> bool:
+        """That needs a job that had reported before, or listings of the folder before and after the deadline."""
+        feed = self.feed
+        if feed.reported_since and feed.reported_since <= run.due_at:
+            return True
+        if feed.resumed_at and feed.resumed_at > run.scheduled_at:
+            return False
+        return bool(feed.listed_since and feed.listed_at and feed.listed_since <= run.due_at <= feed.listed_at)
+
+    def _decide(self, run: FileRun) -> Outcome:
+        if run.arrived_at and run.arrived_at <= run.due_at:
+            return Outcome.IN_TIME
+        if run.excuse:
+            return Outcome.EXCUSED
+        if run.arrived_at:
+            return Outcome.LATE
+        if self.now <= run.due_at:
+            return Outcome.AWAITED
+        return Outcome.MISSING if run.is_watched else Outcome.NOT_WATCHED
+
+    def describe(self, run: FileRun) -> str:
+        due = self.terms.timetable.format_time(run.due_at)
+        if run.outcome == Outcome.EXCUSED:
+            return f"The file for {due} is excused"
+        if run.arrived_at:
+            return f"The file for {due} arrived {describe_margin(run)}"
+        if run.is_missed:
+            dated = f" dated {run.name_time[:10]}" if run.name_time else ""
+            return f"No file{dated} was {'reported' if self.feed.reported_since else 'seen'} for {due}"
+        if run.outcome == Outcome.AWAITED:
+            return f"The first file is due on {due}"
+        return f"It isn't known whether a file came by {due}"
+
+
+def _choose_run(runs: list[FileRun], arrival: Arrival) -> FileRun | None:
+    """A file counts for the last run that has opened. If that has its file, a new name can be an earlier run's."""
+    candidates = [run for run in runs if run.opens_at <= arrival.at < run.closes_at]
+    if not candidates:
+        return None
+    name, last = PureWindowsPath(arrival.name).name, candidates[-1]
+    is_monthly = last.closes_at - last.opens_at > MONTHLY
+    if arrival.is_repeated and files.is_dated(last.file_pattern, name, by_month=is_monthly):
+        return None
+    if last.name_time:
+        candidates = _select_by_name(candidates, files.read_date(last.file_pattern, name))
+    earlier = candidates[:-1] if name and not arrival.is_repeated else []
+    return next((run for run in candidates[-1:] + earlier if run.arrived_at is None), None)
+
+
+def _select_by_name(runs: list[FileRun], stamp: dict[str, str]) -> list[FileRun]:
+    def select(among: list[FileRun], letters: set[str]) -> list[FileRun]:
+        form = " ".join(f"%{letter}" for letter in letters)
+        stated = " ".join(stamp[letter] for letter in letters)
+        return [run for run in among if _format_name_time(run.name_time, form) == stated.lower()]
+
+    of_day = select(runs, stamp.keys() - "HMS") if stamp else []
+    # A time with seconds says when the file was written. A round one names its run.
+    names_run = "H" in stamp and stamp.get("S", "00") == "00"
+    return (select(of_day, stamp.keys() & "HM") if names_run else []) or of_day
+
+
+@lru_cache(maxsize=4_096)
+def _format_name_time(name_time: str, form: str) -> str:
+    return datetime.fromisoformat(name_time).strftime(form).lower()
