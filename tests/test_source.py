@@ -14,6 +14,7 @@ SENTENCE = re.compile(r"[A-Za-z][a-z']+,? [a-z']{2,}")
 LABEL = re.compile(r"[A-Z][a-z]{2,}")
 TEMPLATE_DECISION = r"""\{% (?:el)?if [^%]*(?:==|!=) ["'](?:[A-Z][a-z]|[a-z]+ [a-z]{4})"""
 READS_FOREIGN_TEXT = (
+    "registry/formats/junit.py",
     # Documents and notes that people wrote.
     "registry/formats/importers/",
     "registry/design/rules/standard_rows.py",

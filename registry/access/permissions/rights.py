@@ -344,7 +344,7 @@ def may_report_results(by: Person | System, integration: Integration) -> bool:
 
 def is_owner(person: Person, integration: Integration) -> bool:
     """Whether the user answers for how it runs: its owner, a member of an owning team, or an administrator."""
-    team_slugs = set()
+    team_slugs: set[str] = set()
     for parties in load_owners([integration.pk]).values():
         team_slugs.update(party.team_slug for party in parties)
     is_member = _select_memberships(person).filter(team__slug__in=team_slugs).exists()

@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from typing import Any
 
 from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
@@ -87,7 +88,7 @@ def select_failed_tests(integration_ids: Iterable[int]) -> QuerySet[FailedTest]:
 
 def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
     revisions = [version.revision for version in versions]
-    rows = list(
+    rows: list[Any] = list(
         ScenarioResult.objects.filter(revision__integration__in={revision.integration_id for revision in revisions})
         .filter(Q(revision__approved_at__isnull=False) | Q(revision__in=revisions))
         .select_related("system", "person", "revision")

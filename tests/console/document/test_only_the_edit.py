@@ -15,7 +15,11 @@ pytestmark = pytest.mark.slow
 RETRY = "contracts.0.policy.retry"
 EVENT = {"specversion": "1.0", "type": "com.example.bike.damaged", "source": "/fleet", "subject": "B-1042", "id": "7"}
 CURL = "curl -X PUT -m 9 --retry 8 -H 'Idempotency-Key: 7' https://other.example/bikes -d '{}'"
-SERVED_NAMES = {"guarantee": {"ordering"}, "idempotent": {"idempotent", "idempotency_header"}}
+SERVED_NAMES = {
+    "protocol": {"protocol", "streams"},
+    "guarantee": {"ordering"},
+    "idempotent": {"idempotent", "idempotency_header"},
+}
 """A choice's names in the settings, where they differ. *Safe to repeat* is one control for two settings."""
 
 

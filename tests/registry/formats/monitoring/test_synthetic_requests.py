@@ -109,7 +109,7 @@ def test_graphql_check_queries_typename() -> None:
         ({"operations": [{"method": "GET", "path": "/status"}]}, "production", "", "Enter a path, such as /status."),
         ({}, "production", "", "The contract has no GET operation without parameters. Enter a path."),
     ],
-    ids=["contract", "broker", "location", "environment", "path"],
+    ids=["contract", "broker", "location", "environment", "example", "path"],
 )
 def test_impossible_check_gives_a_reason(contract: dict[str, str], environment: str, path: str, reason: str) -> None:
     with pytest.raises(CannotCheck, match=re.escape(reason)):

@@ -5,10 +5,13 @@ import threading
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from registry.models import Environment, Integration, Person
+from django.utils import timezone
+
+from registry.models import Environment, Integration, Person, SyntheticCheck
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
+from registry.services.monitoring import synthetic_runs
 from registry.services.review import submitting
 from tests.api.conftest import make_token_client
 
@@ -88,3 +91,10 @@ def serve(respond):
             yield f"http://127.0.0.1:{server.server_port}"
         finally:
             server.shutdown()
+
+
+def run_again(check):
+    SyntheticCheck.objects.filter(pk=check.pk).update(due_at=timezone.now())
+    assert synthetic_runs.run_due() == 1
+    check.refresh_from_db()
+    return check

@@ -22,10 +22,10 @@ from registry.services.monitoring.disruptions.announcing import announce
 from registry.support.errors import Invalid
 from tests import landscape
 from tests.console.browsing import form, sign_in, text
-from tests.registry.services.monitoring.pipeline import API, Pipeline
-from tests.registry.services.monitoring.test_synthetic_checks import CONTRACT, run_again
+from tests.registry.services.monitoring.pipeline import API, Pipeline, run_again
 
 pytestmark = pytest.mark.slow
+CONTRACT = "payments-api"
 LOGIN = "checks:a+b:c"
 LOOPBACK = (ip_network("127.0.0.0/8"),)
 

@@ -23,6 +23,7 @@ from registry.services.monitoring import synthetic_checks, synthetic_runs
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape, letters
 from tests.landscape import Catalog
+from tests.registry.services.monitoring.pipeline import run_again
 
 pytestmark = pytest.mark.quick
 
@@ -88,13 +89,6 @@ def design_document(provider: Provider) -> dict[str, Any]:
 def check(approved: Integration, catalog: Catalog, ada: Person) -> SyntheticCheck:
     production = catalog.environments["production"]
     return synthetic_checks.start(approved, production, CONTRACT, path="/payments/pay_1", by=ada)
-
-
-def run_again(check: SyntheticCheck) -> SyntheticCheck:
-    SyntheticCheck.objects.filter(pk=check.pk).update(due_at=timezone.now())
-    assert synthetic_runs.run_due() == 1
-    check.refresh_from_db()
-    return check
 
 
 def get_release_check_state(integration: Integration) -> str:
