@@ -57,6 +57,7 @@ class CheckForm(forms.Form):
     fetches_token = forms.BooleanField(
         required=False,
         label="Fetch a token with client credentials",
+        widget=forms.CheckboxInput({"data-opens-next": True}),
         help_text="The file then has client_id:client_secret, which goes only to the token endpoint.",
     )
     token_endpoint = forms.CharField(
@@ -82,9 +83,6 @@ class CheckForm(forms.Form):
     def clean(self) -> None:
         if self.cleaned_data.get("fetches_token") and not self.cleaned_data.get("token_endpoint"):
             self.add_error("token_endpoint", "Enter the URL that issues the token.")
-        elif self.cleaned_data.get("token_endpoint") not in (None, "", self.initial["token_endpoint"]):
-            if not self.cleaned_data["fetches_token"]:
-                self.add_error("fetches_token", "Tick this to use the token endpoint, or delete the URL.")
 
 
 @require_http_methods(["GET", "HEAD", "POST"])

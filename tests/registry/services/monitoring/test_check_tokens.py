@@ -182,7 +182,6 @@ def test_the_form_offers_the_signed_endpoint(secret_file, approved, ada, issuer)
     assert issuer.url in page.text
     typed = form(page) | {"path": "/health", "secret": "client"}
     assert "Enter the URL" in text(browser.post(url, typed | {"fetches_token": "on", "token_endpoint": ""}))
-    assert "Tick this" in text(browser.post(url, typed | {"token_endpoint": f"{issuer.url}/other"}))
     browser.post(url, typed | {"fetches_token": "on", "token_endpoint": issuer.url})
     assert run_again(SyntheticCheck.objects.get()).outcome == "passed"
 
