@@ -6,7 +6,8 @@ from datetime import UTC, datetime
 
 from bench import machine, performance
 from bench.deployment import deploy
-from bench.pages.visitors import PROJECT, measure_in_turns, start_visitor
+from bench.pages.visitors import measure_in_turns, start_visitor
+from server.places import PROJECT
 
 DAYS = (10, 400)
 GOAL = 1.2

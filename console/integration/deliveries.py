@@ -16,7 +16,6 @@ from registry.services.file_deliveries.punctuality import FileHistory, Outcome, 
 from registry.services.monitoring.promises.evidence import Evidence
 
 TONES: dict[str, str] = {Outcome.IN_TIME: "good", Outcome.LATE: "bad", Outcome.MISSING: "bad"}
-EXCUSES_SHOWN_FOR = timedelta(days=31)
 HALF_WIDTH = 50
 
 
@@ -58,9 +57,8 @@ def describe_deliveries(request: PageRequest, evidence: Evidence) -> list[Delive
 def _list_excuses(history: FileHistory) -> list[tuple[int, str, str]]:
     lines = []
     for excuse in history.excuses:
-        if excuse.ends_at > history.now - EXCUSES_SHOWN_FOR:
-            ends = dict.fromkeys(map(history.terms.timetable.format_time, (excuse.starts_at, excuse.ends_at)))
-            lines.append((excuse.pk, " to ".join(ends), excuse.reason))
+        ends = dict.fromkeys(map(history.terms.timetable.format_time, (excuse.starts_at, excuse.ends_at)))
+        lines.append((excuse.pk, " to ".join(ends), excuse.reason))
     return lines
 
 

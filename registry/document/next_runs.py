@@ -26,10 +26,11 @@ class Preview:
 def build_preview(timing: Timing, now: datetime) -> Preview:
     timetable = due_times.read(timing)
     preview = Preview()
-    runs = timetable.list_runs(now, now)[:NEXT_RUNS]
+    since = now if timetable.has_times else now - due_times.DAY
+    runs = [run for run in timetable.list_runs(now, now) if run.scheduled_at > since][:NEXT_RUNS]
     deadlines = {run.scheduled_at: timetable.format_time(run.due_at) for run in runs}
     has_names = timing.file_pattern and not files.read(timing.file_pattern).problems
-    with contextlib.suppress(business_days.UnknownYear):
+    with contextlib.suppress(business_days.UnknownYear, OverflowError, ValueError):
         for scheduled_at in deadlines or timetable.schedule.list_times_after(now, NEXT_RUNS):
             local = scheduled_at.astimezone(timetable.run_zone)
             start = f"{local:%a} {local.day} {local:%b %Y}" + (f", {local:%H:%M}" if timetable.has_times else "")

@@ -124,3 +124,24 @@ def test_definition_tables_are_accessible(
     overflow = "document.documentElement.scrollWidth - document.documentElement.clientWidth"
     assert page.evaluate(overflow) == 0
     picture(page, f"definition-{scheme}")
+
+
+@pytest.mark.django_db(transaction=True)
+def test_next_runs_follow_typing_and_answers(live_server, context, draft, ann, violations) -> None:
+    definition = {"file_pattern": "PAY_YYMMDD_HHMMSS.csv", "schedule": "daily", "deadline": "20:00 Europe/London"}
+    document = {"contracts": [{"name": "payments", "protocol": "file", "definition": definition}]}
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    page = context.new_page()
+    open_as(page, live_server.url, ann)
+    page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?show=all")
+    author, runs = Author(page), page.locator(".next-runs")
+    author.write("contracts.0.definition.schedule", "last business day of the month at 18:00")
+    author.save()
+    expect(runs).to_contain_text("business days are Monday to Friday")
+    author.write("contracts.0.definition.schedule", "Mon-Fri 18:00 except bank holidays")
+    author.save()
+    page.get_by_role("button", name="GB-ENG").click()
+    expect(runs).to_contain_text("United Kingdom, ENG")
+    expect(runs.get_by_role("cell", name="20:00")).to_have_count(5)
+    assert violations(page) == []
+    leave(page)

@@ -5,6 +5,7 @@ import re
 from datetime import timedelta
 
 import pytest
+from django.db import connection
 from django.utils import timezone
 
 from registry.models import Event, FileExcuse, FileRun, Integration, Person, Release, SyntheticCheck, System
@@ -143,6 +144,32 @@ def test_runs_in_a_gap_between_listings_are_not_missing(clearing, ada):
     assert list_outcomes() == ["missing", "not_watched", "not_watched", "not_watched"]
 
 
+def test_runs_before_the_first_report_are_not_missing(clearing):
+    clearing.go_to(0, 20)
+    clearing.release(schedule="0 8,12,16 * * * UTC", deadline="17:00 UTC", file_expected="each_run")
+    clearing.go_to(1, 12.1)
+    clearing.report()
+    clearing.go_to(1, 18)
+    assert list_outcomes() == ["not_watched", "in_time", "missing"]
+
+
+def test_a_run_that_the_worker_stores_while_a_page_loads_keeps_its_file(clearing):
+    clearing.release()
+    clearing.go_to(1, 3)
+    clearing.report()
+    clearing.set_clock(1, 5)
+    waiting_tasks = [settling.settle_due]
+
+    def store_first(execute, statement, *arguments):
+        if "taken_by" in statement and waiting_tasks:
+            waiting_tasks.pop()()
+        return execute(statement, *arguments)
+
+    with connection.execute_wrapper(store_first):
+        assert clearing.states == ["holds"]
+    assert FileRun.objects.count() == 1
+
+
 def test_owners_excuse_runs_afterwards_and_beforehand(clearing):
     miss_second_file(clearing)
     owner, stranger = (sign_in(Person.objects.get(username=name)) for name in ("beta-lead", "delta-lead"))
@@ -209,6 +236,6 @@ def test_a_draft_asks_what_an_unclear_schedule_means(clearing, ann):
     for answer in ("last day of each quarter", "A file each run"):
         page = browser.get(url)
         assert "Late files won" in page.text
-        place = re.search(r'timing-question.*?name="at" value="([^"]+)"', page.text, re.DOTALL)[1]
+        place = re.search(r'id="timing-[^<]*<input[^<]*csrf[^<]*<input[^<]*name="at" value="([^"]+)"', page.text)[1]
         browser.post(f"{url}repair/", {"at": place, "text": answer})
     assert "30 Jun, 04:00" in text(browser.get(url))

@@ -27,7 +27,7 @@ class _Year(NamedTuple):
 def _index_codes() -> dict[str, str]:
     from holidays.registry import COUNTRIES, FINANCIAL
 
-    codes = {}
+    codes: dict[str, str] = {}
     for name, (_, code, *aliases) in (FINANCIAL | COUNTRIES).items():
         codes |= dict.fromkeys((name.replace("_", " ").upper(), code, *aliases), code)
     return codes

@@ -333,7 +333,7 @@ class Definition(Part):
     deadline: Deadline | None = optional_field(
         "04:00 Europe/Amsterdam", protocol="file", on_change=once_stated("not_compared")
     )
-    """Files: such as 04:00 Europe/London, 09:00 UTC on the next business day, or 2 hours after each run."""
+    """Files: a time with its time zone, which may be on the next business day, or 2 hours after each run."""
     holiday_calendar: Line | None = optional_field("GB-ENG", protocol="file", on_change=NOT_COMPARED)
     """Files: the country, region or market whose business days count, such as DE, GB-ENG, TARGET2 or NYSE."""
     file_expected: FileExpected | None = optional_field("each_run", protocol="file", on_change=NOT_COMPARED)

@@ -9,12 +9,12 @@ from typing import Any
 from django.db.models import Exists, JSONField, OuterRef, QuerySet
 
 from registry.design.definitions.due_times import NEVER, Run, Timing
-from registry.design.record.deadlines import MAX_DAYS
 from registry.design.record.documents import hash_plain
 from registry.models import FileExcuse, FileFeed, FileRun, Integration, Release, sql
 from registry.services.file_deliveries.punctuality import Arrival, FileHistory, Terms
 
 MAX_LISTED = 7
+EXCUSES_LISTED_FOR = timedelta(days=62)
 LOOK_BACK_DAYS = (1, 16, 370)
 _CONTRACTS = """
     SELECT jsonb_object_agg(contract ->> 'name', coalesce(contract -> 'definition', jsonb_build_object()) - 'columns')
@@ -50,8 +50,9 @@ _ARRIVALS = r"""
             AND regexp_replace(name, '.*[/\\]', '') = regexp_replace(arrival.name, '.*[/\\]', '')
         ) < arrived_at AS is_repeated,
         ARRAY(SELECT timing_hash FROM registry_filerun WHERE feed_id = feed AND arrived_at = arrival.arrived_at
-            AND file_name = name AND closes_at <= %(changed_at)s) AS taken_by
-    FROM unnest(%(feeds)s::bigint[], %(starts)s::timestamptz[]) AS period(feed, opens_at), LATERAL (
+            AND file_name = name AND closes_at <= %(changed_at)s AND id <= last_run) AS taken_by
+    FROM unnest(%(feeds)s::bigint[], %(starts)s::timestamptz[], %(last_runs)s::bigint[])
+        AS period(feed, opens_at, last_run), LATERAL (
         SELECT DISTINCT ON (arrived_at, name) * FROM registry_filedelivery
         WHERE feed_id = feed AND arrived_at >= opens_at ORDER BY arrived_at, name) arrival
     ORDER BY arrived_at, name"""
@@ -88,20 +89,31 @@ def load_histories(all_terms: Sequence[Terms], now: datetime, *, changed_at: dat
         history.runs += _build_new_runs(history, open_since.get(history.feed.pk) or now)
         history.runs.sort(key=lambda run: (run.due_at, run.scheduled_at))
         history.open_runs = [run for run in history.runs if run.pk is None or run.closes_at > changed_at]
-    starts = {key: min([now, *(run.opens_at for run in history.open_runs)]) for key, history in by_feed.items()}
-    arrivals = defaultdict(list)
-    if starts:
-        for key, *columns in sql.select(
-            _ARRIVALS, feeds=list(starts), starts=[*starts.values()], changed_at=changed_at
-        ):
-            arrivals[key].append(Arrival(*columns))
-        # A run can open after its scheduled time, but never after its deadline.
-        earliest = min(starts.values()) - 2 * timedelta(days=MAX_DAYS)
-        for excuse in FileExcuse.objects.filter(feed__in=by_feed, ends_at__gte=earliest).order_by("starts_at"):
-            by_feed[excuse.feed_id].excuses.append(excuse)
+    arrivals = _load_arrivals(by_feed, changed_at) if by_feed else {}
+    _add_excuses(by_feed, now)
     for history in histories:
-        history.judge(arrivals[history.feed.pk])
+        history.judge(arrivals.get(history.feed.pk, ()))
     return histories
+
+
+def _load_arrivals(by_feed: dict[int, FileHistory], changed_at: datetime) -> dict[int, list[Arrival]]:
+    """A run that another process has stored meanwhile is still open here, so it mustn't take its file away."""
+    starts, last_runs = [], []
+    for history in by_feed.values():
+        starts.append(min((run.opens_at for run in history.open_runs), default=NEVER))
+        last_runs.append(max((run.pk or 0 for run in history.runs), default=0))
+    rows = sql.select(_ARRIVALS, feeds=list(by_feed), starts=starts, last_runs=last_runs, changed_at=changed_at)
+    arrivals = defaultdict(list)
+    for feed_id, *columns in rows:
+        arrivals[feed_id].append(Arrival(*columns))
+    return arrivals
+
+
+def _add_excuses(by_feed: dict[int, FileHistory], now: datetime) -> None:
+    starts = [history.open_runs[0].scheduled_at for history in by_feed.values() if history.open_runs]
+    since = min([now, *starts]) - EXCUSES_LISTED_FOR
+    for excuse in FileExcuse.objects.filter(feed__in=by_feed, ends_at__gte=since).order_by("starts_at"):
+        by_feed[excuse.feed_id].excuses.append(excuse)
 
 
 def _build_new_runs(history: FileHistory, since: datetime) -> list[FileRun]:

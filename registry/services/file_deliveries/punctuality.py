@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import lru_cache
+from itertools import zip_longest
 from math import ceil
 from pathlib import PureWindowsPath
 from typing import NamedTuple
@@ -114,20 +115,24 @@ class FileHistory:
             for timing_hash in runs_by_timing.keys() - arrival.taken_by:
                 if chosen := _choose_run(runs_by_timing[timing_hash], arrival):
                     chosen.arrived_at, chosen.file_name, chosen.source = arrival.at, arrival.name, arrival.source
-        for run in self.open_runs:
+        for run, following in zip_longest(self.open_runs, self.open_runs[1:]):
             reasons = (own.reason for own in self.excuses if own.starts_at <= run.scheduled_at <= own.ends_at)
             run.excuse = next(reasons, "")
-            run.is_watched = run.is_watched or self._is_watched(run)
+            run.is_watched = run.is_watched or self._is_watched(run, following)
             run.outcome = self._decide(run)
 
-    def _is_watched(self, run: FileRun) -> bool:
+    def _is_watched(self, run: FileRun, following: FileRun | None) -> bool:
         """That needs a job that had reported before, or listings of the folder before and after the deadline."""
-        feed = self.feed
-        if feed.reported_since and feed.reported_since <= run.due_at:
+        feed, latest_start = self.feed, run.due_at
+        if following and following.scheduled_at < run.due_at:
+            # Watching that began with a later run can have missed this run's file.
+            latest_start = min(latest_start, following.scheduled_at if following.name_time else following.opens_at)
+        if feed.reported_since and feed.reported_since <= latest_start:
             return True
         if feed.resumed_at and feed.resumed_at > run.scheduled_at:
             return False
-        return bool(feed.listed_since and feed.listed_at and feed.listed_since <= run.due_at <= feed.listed_at)
+        is_listed_before = feed.listed_since and feed.listed_since <= latest_start
+        return bool(is_listed_before and feed.listed_at and run.due_at <= feed.listed_at)
 
     def _decide(self, run: FileRun) -> Outcome:
         if run.arrived_at and run.arrived_at <= run.due_at:
