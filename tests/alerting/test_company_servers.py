@@ -83,6 +83,8 @@ def test_the_scrape_job_of_the_page_keeps_environments_apart(monitoring, console
     report("open", "staging")
     wait_for(lambda: monitoring.notifications)
     assert {note.environment for note in monitoring.notifications} == {"staging"}
+    monitoring.edit("prometheus", lambda file: file.pop("alerting"))
+    assert "to no Alertmanager" in console.find().evidence
 
 
 @pytest.mark.parametrize("is_connected", [True, False])

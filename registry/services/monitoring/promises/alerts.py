@@ -17,7 +17,7 @@ from registry.support.page_paths import build_path
 
 SOURCE = "Prometheus and Alertmanager"
 POINTERS = {Kind.ALERT: "monitoring.alert_routes", Kind.ROLLBACK: "monitoring.roll_back_on_alert"}
-TITLES = {Kind.ALERT: "Alerts wouldn't arrive as signed", Kind.ROLLBACK: "The automatic rollback wouldn't start"}
+TITLES = {Kind.ALERT: "Alerts wouldn't arrive as signed", Kind.ROLLBACK: "The automatic rollback may not start"}
 
 
 def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
