@@ -28,6 +28,14 @@ SHARED_SLACK = OpenApiParameter(
     default="true",
     description="For `alertmanager`: whether Slack routes also send to the webhook in the secret `slack`.",
 )
+REGISTRY_RECEIVER = OpenApiParameter(
+    "registry_receiver",
+    str,
+    enum=["true", "false"],
+    default="false",
+    description="For `alertmanager-config-resources`: whether the registry gets the alerts too, with the token in the "
+    "secret `registry-token`. Automatic rollbacks need that.",
+)
 ENVIRONMENT = OpenApiParameter(
     "environment",
     str,
@@ -48,7 +56,7 @@ described_file = partial(
     "not-found",
     "invalid",
     "not-acceptable",
-    parameters=(SHARED_SLACK, ENVIRONMENT, IF_NONE_MATCH, ETAG),
+    parameters=(SHARED_SLACK, ENVIRONMENT, REGISTRY_RECEIVER, IF_NONE_MATCH, ETAG),
     media_types=MEDIA_TYPES,
     not_modified=True,
     tags=["monitoring"],
@@ -77,18 +85,23 @@ class MonitoringFileEndpoint(Endpoint):
         fingerprint = designs.compute_fingerprint(slug, environment, with_retired=with_retired)
         if slug and not fingerprint:
             raise Http404
-        has_shared_slack = _parse_shared_slack(request)
+        has_shared_slack = _parse_flag(request, SHARED_SLACK)
+        is_for_operator = name == "alertmanager-config-resources"
+        has_receiver = is_for_operator and _parse_flag(request, REGISTRY_RECEIVER)
+        if not is_for_operator:
+            ignored_params.note(request, REGISTRY_RECEIVER.name)
         ignored_params.note(request, "format")
         if not rendering.has_routes:
             ignored_params.note(request, SHARED_SLACK.name)
         variant = "" if has_shared_slack else "-own-slack"
+        variant += "-registry" if has_receiver else ""
         etag = f'"{fingerprint or "none"}-{name}{variant}"'
         headers = {"ETag": etag, "Cache-Control": "private, no-cache"}
         if etags.is_unchanged(request.headers.get("If-None-Match"), etag):
             return HttpResponse(status=304, headers=headers)
         headers["Content-Disposition"] = f'inline; filename="{name}{rendering.ending}"'
         subjects = (
-            replace(subject, has_shared_slack_secret=has_shared_slack)
+            replace(subject, has_shared_slack_secret=has_shared_slack, has_registry_receiver=has_receiver)
             for subject in designs.iter_subjects(slug, environment, with_retired=with_retired)
         )
         pieces = (piece.encode() for piece in rendering.write(subjects))
@@ -123,10 +136,10 @@ class CombinedMonitoringFile(MonitoringFileEndpoint):
         return self.answer(request, rendering)
 
 
-def _parse_shared_slack(request: Request) -> bool:
-    choice = request.query_params.get(SHARED_SLACK.name, "true")
+def _parse_flag(request: Request, parameter: OpenApiParameter) -> bool:
+    choice = request.query_params.get(parameter.name, parameter.default)
     if choice not in ("true", "false"):
-        raise Invalid([Problem(SHARED_SLACK.name, "is not a valid value", "Use true or false.")])
+        raise Invalid([Problem(parameter.name, "is not a valid value", "Use true or false.")])
     return choice == "true"
 
 

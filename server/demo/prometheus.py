@@ -10,7 +10,8 @@ from urllib.parse import urlsplit
 
 import yaml
 from integration_registry.alert_sync.command import Downloads
-from integration_registry.alert_sync.installing import Server, SyncError, install
+from integration_registry.alert_sync.installing import Server, SyncError, Update, install
+from integration_registry.alert_sync.swapping import read_content
 from integration_registry.records.errors import Failure, Unreachable
 from prometheus_client import start_http_server
 
@@ -107,7 +108,7 @@ class DemoPrometheus:
                         routes = yaml.load(downloads.fetch("alertmanager"), yaml.CSafeLoader)
                         config = alerting.build_alertmanager_config(routes, receiver, self.registry_url, self.token)
                         texts[alertmanager] = json.dumps(config, ensure_ascii=False)
-                    install(texts)
+                    install([Update(server, read_content(server.file), text) for server, text in texts.items()])
                 if time.monotonic() >= read_at:
                     self.note = ""
                 time.sleep(LOAD_EVERY_S)

@@ -93,7 +93,7 @@ def test_a_rule_that_someone_edited_or_removed_is_not_loaded(monitoring, read_pa
     assert monitoring.sync() == 0
     wait_for(lambda: "Goes to" in find_breaker_row(read_page()))
     assert "Not loaded" not in read_page()
-    [group] = yaml.safe_load(monitoring.rules_file.read_text())["groups"]
+    group, _ = yaml.safe_load(monitoring.rules_file.read_text())["groups"]
     [breaker] = [rule for rule in group["rules"] if rule.get("alert") == "IntegrationCircuitOpen"]
     others = [rule for rule in group["rules"] if rule is not breaker]
     for edited in (

@@ -215,11 +215,6 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
         return
     configuration = build_configuration(itertools.chain([first], remaining))
     yield from configuration.comments
-    webhook = {
-        "url": f"{first.url}/api/v1/alerts",
-        "http_config": {"authorization": {"credentials_file": f"{SECRETS}/registry-token"}},
-        "send_resolved": True,
-    }
     route = {
         "matchers": ['integration!=""', *_match_own_alerts(first, configuration.alert_names)],
         "receiver": UNROUTED,
@@ -227,8 +222,17 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
         "continue": True,
         "routes": [{"receiver": REGISTRY, "continue": True}, *configuration.routes],
     }
-    receivers = [{"name": REGISTRY, "webhook_configs": [webhook]}, *configuration.receivers]
+    receivers = [build_registry_receiver(first), *configuration.receivers]
     yield dump_yaml({"route": {"routes": [route]}, "receivers": receivers})
+
+
+def build_registry_receiver(subject: Subject) -> dict[str, Any]:
+    webhook = {
+        "url": f"{subject.url}/api/v1/alerts",
+        "http_config": {"authorization": {"credentials_file": f"{SECRETS}/registry-token"}},
+        "send_resolved": True,
+    }
+    return {"name": REGISTRY, "webhook_configs": [webhook]}
 
 
 def _group_by_receiver(alert_plan: Plan) -> Iterator[tuple[Route, tuple[Alert, ...]]]:

@@ -5,17 +5,31 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .alertmanager import GROUP_BY, SECRETS, UNROUTED, build_configuration, match_integration
+from .alertmanager import (
+    GROUP_BY,
+    REGISTRY,
+    SECRETS,
+    UNROUTED,
+    build_configuration,
+    build_registry_receiver,
+    match_integration,
+)
 from .prometheus_rules import render_group
 from .subject import Subject
 from .writing import dump_yaml
 
 SECRET = "integration-alerts"  # noqa: S105 - the name of a Kubernetes secret
 _MATCHER = re.compile(r'(\w+)(=~|!~|=)"(.*)"')
-_SECRET_FIELDS = {"api_url_file": "apiURL", "routing_key_file": "routingKey", "url_file": "urlSecret"}
+_SECRET_FIELDS = {
+    "api_url_file": "apiURL",
+    "routing_key_file": "routingKey",
+    "url_file": "urlSecret",
+    "credentials_file": "credentials",
+}
 _FIELDS = {
     "client_url": "clientURL",
     "title_link": "titleLink",
+    "http_config": "httpConfig",
     "group_by": "groupBy",
     "send_resolved": "sendResolved",
     "slack_configs": "slackConfigs",
@@ -38,6 +52,9 @@ def render_alertmanager_config(subjects: Iterable[Subject]) -> Iterator[str]:
         configuration = build_configuration([subject], with_shared_slack=False)
         yield from configuration.comments
         route: dict[str, Any] = {"matchers": match_integration(subject, configuration.alert_names)}
+        if subject.has_registry_receiver:
+            route["routes"] = [{"receiver": REGISTRY, "continue": True}]
+            configuration.receivers.append(build_registry_receiver(subject))
         # A resource has one route, so those of single environments become its first children.
         for child in configuration.routes:
             children = child["routes"] if child["matchers"] == route["matchers"] else [child]

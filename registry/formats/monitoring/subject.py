@@ -47,6 +47,8 @@ class Subject:
     """The registry's public URL, without a slash at the end."""
     has_shared_slack_secret: bool = True
     """Whether Alertmanager may have one Slack webhook for all routes."""
+    has_registry_receiver: bool = False
+    """Whether the Operator's resource also sends its alerts to the registry."""
     observed: tuple[ObservedCalls, ...] = ()
     follows_0_4: bool = False
     """Whether its routes and e-mails are those of release 0.4.0."""

@@ -1,20 +1,26 @@
-"""Replaces a server's file so that the server is never left with one that it refuses."""
+"""Replaces a server's file so that the server is never left with one that it refuses, and no edit is lost."""
 
-import os
+import hashlib
 import shlex
 import shutil
 import subprocess
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 import httpx
+
+from .swapping import read_content, swap_if_unchanged, write_like
 
 TIMEOUT_S = 120
 
 
 class SyncError(Exception):
     """The message says what failed."""
+
+
+class EditedMeanwhile(SyncError):
+    def __init__(self, file: Path) -> None:
+        super().__init__(f"{file} was saved by someone else meanwhile, and stays as they left it.")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,68 +55,77 @@ class Server:
             raise SyncError(f"{self.name} doesn't answer ({error}). Check --{self.name.lower()}-url.") from None
 
 
-def install(texts: dict[Server, str]) -> list[Server]:
+@dataclass(frozen=True, slots=True)
+class Update:
+    server: Server
+    seen: bytes | None
+    """What the file held when the text was derived from it."""
+    text: str
+
+    @property
+    def spare(self) -> Path:
+        """Holds the new text until the swap, and then the old one. By its name, it never restores a later edit."""
+        file = self.server.file
+        return file.with_name(f"{file.name}.{hashlib.sha256(self.text.encode()).hexdigest()[:12]}")
+
+    @property
+    def is_new(self) -> bool:
+        return self.seen != self.text.encode()
+
+    def require_in_place(self) -> None:
+        if read_content(self.server.file) != self.text.encode():
+            raise EditedMeanwhile(self.server.file)
+
+
+def install(updates: list[Update]) -> list[Server]:
     """Check, write and reload the files that differ, all or none. Return their servers."""
-    changed = [server for server, text in texts.items() if _needs_reload(server, text)]
+    # A spare only remains if a run was killed before it had reloaded.
+    pending = [update for update in updates if update.is_new or update.spare.exists()]
     try:
-        for server in changed:
-            _write_like(server.file, _name_copy(server, "new"), texts[server].encode())
-            server.check(_name_copy(server, "new"))
-        _activate(changed)
-    finally:
-        for server in changed:
-            _name_copy(server, "new").unlink(missing_ok=True)
-    return changed
+        for update in pending:
+            if update.is_new:
+                write_like(update.server.file, update.spare, update.text.encode())
+                update.server.check(update.spare)
+        _activate(pending)
+    except (SyncError, OSError):
+        _delete_spares(pending)
+        raise
+    _delete_spares(pending)
+    return [update.server for update in pending]
 
 
-def _needs_reload(server: Server, text: str) -> bool:
-    """A last good copy only remains if a run was killed before it had reloaded."""
-    if not server.file.exists() or _name_copy(server, "last-good").exists():
-        return True
-    return server.file.read_text(encoding="utf-8") != text
+def _delete_spares(updates: list[Update]) -> None:
+    for update in updates:
+        update.spare.unlink(missing_ok=True)
 
 
-def _activate(servers: list[Server]) -> None:
+def _activate(updates: list[Update]) -> None:
     replaced = []
     try:
-        for server in servers:
-            last_good = _name_copy(server, "last-good")
-            if not last_good.exists():
-                _write_like(server.file, last_good, server.file.read_bytes() if server.file.exists() else b"")
-            replaced.append(server)
-            _name_copy(server, "new").replace(server.file)
-            server.reload()
+        for update in updates:
+            if update.is_new and not swap_if_unchanged(update.server.file, update.spare, update.seen):
+                raise EditedMeanwhile(update.server.file)
+            replaced.append(update)
+            update.server.reload()
+            # A program that had opened the file before the swap writes to what is now the spare.
+            if update.is_new and update.spare.read_bytes() != (update.seen or b""):
+                raise EditedMeanwhile(update.server.file)
     except (SyncError, OSError) as error:
-        problems = [problem for server in replaced if (problem := _restore(server)) not in ("", str(error))]
+        problems = [problem for update in replaced if (problem := _restore(update)) not in ("", str(error))]
+        if isinstance(error, EditedMeanwhile):
+            raise
         raise SyncError("\n".join([str(error), "The last good files are restored.", *problems])) from None
-    for server in servers:
-        _name_copy(server, "last-good").unlink()
 
 
-def _restore(server: Server) -> str:
-    """Return why the server didn't load the restored file, or ""."""
-    _name_copy(server, "last-good").replace(server.file)
+def _restore(update: Update) -> str:
+    """Return why the file wasn't restored or loaded, or ""."""
+    if not swap_if_unchanged(update.server.file, update.spare, update.text.encode()):
+        return str(EditedMeanwhile(update.server.file))
     try:
-        server.reload()
+        update.server.reload()
     except SyncError as error:
         return str(error)
     return ""
-
-
-def _name_copy(server: Server, ending: str) -> Path:
-    return server.file.with_name(f"{server.file.name}.{ending}")
-
-
-def _write_like(model: Path, file: Path, content: bytes) -> None:
-    """The server runs as a user of its own, and its file may hold secrets, so owner and mode are kept."""
-    file.touch(mode=0o600)
-    file.write_bytes(content)
-    if not model.exists():
-        file.chmod(0o644)
-        return
-    with suppress(PermissionError, AttributeError):  # Windows has no `chown`.
-        os.chown(file, model.stat().st_uid, model.stat().st_gid)
-    shutil.copymode(model, file)
 
 
 def _run(command: list[str]) -> None:

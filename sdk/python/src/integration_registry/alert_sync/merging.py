@@ -4,13 +4,14 @@ import io
 import json
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from .installing import SyncError
+from .splicing import ListText, create_yaml, dump
 
 UNROUTED = "unrouted"
 SECRET_FIELDS = ("routing_key_file", "api_url_file", "url_file")
@@ -23,25 +24,35 @@ class Merger:
     has_url_files: bool
     """Alertmanager reads a webhook's URL from a file since 0.26."""
     problems: list[str] = field(default_factory=list)
+    seen_secrets: dict[Path, str] = field(default_factory=dict)
+
+    @property
+    def has_current_secrets(self) -> bool:
+        return all(_read_file(file) == secret for file, secret in self.seen_secrets.items())
 
     def merge(self, own_text: str, fetched_text: str) -> str:
         """Return `own_text` itself if it already has what was fetched."""
-        yaml = YAML()
-        yaml.preserve_quotes, yaml.width = True, 10_000
-        yaml.indent(mapping=2, sequence=4, offset=2)
+        yaml = create_yaml()
+        lines = [line.removesuffix("\n") + "\n" for line in io.StringIO(own_text, newline=None)]
         try:
-            configuration = yaml.load(own_text)
-            before = json.dumps(configuration, default=str)
+            configuration = yaml.load("".join(lines))
+            before = _to_plain(configuration)
+            lists = ListText(lines, configuration["route"], "routes"), ListText(lines, configuration, "receivers")
             self._replace_parts(configuration, yaml.load(fetched_text))
         except YAMLError as error:
             raise SyncError(f"Alertmanager's file is not valid YAML: {error}") from None
         except (KeyError, TypeError, AttributeError):
             raise SyncError("--alertmanager-file must be a configuration with a `route` and `receivers`.") from None
-        if json.dumps(configuration, default=str) == before:
+        if _to_plain(configuration) == before:
             return own_text
-        output = io.StringIO()
-        yaml.dump(configuration, output)
-        return output.getvalue()
+        replacements = lists[0].list_replacements() | lists[1].list_replacements()
+        text = "".join(replacements.get(number, line) for number, line in enumerate(lines))
+        if not _is_text_of(configuration, text):
+            text = dump(configuration)
+        return text.replace("\n", "\r\n") if "\r\n" in own_text else text
+
+    def _read_secret(self, file: Path) -> str:
+        return self.seen_secrets.setdefault(file, _read_file(file))
 
     def _replace_parts(self, configuration: Any, fetched: Any) -> None:
         root, receivers = configuration["route"], configuration["receivers"]
@@ -83,7 +94,7 @@ class Merger:
         files = [Path(config[name]) for config in configs for name in SECRET_FIELDS if name in config]
         if not self.secrets.is_dir() or len(files) < len(configs):
             return False
-        return all(file.parent == self.secrets and not _read_secret(file) for file in files)
+        return all(file.parent == self.secrets and not self._read_secret(file) for file in files)
 
     def _complete(self, receiver: Any, *, has_mail_server: bool) -> str:
         """Point it to the secrets of this machine. Return what is missing, so that it doesn't pass as working."""
@@ -101,10 +112,10 @@ class Merger:
         if "http_config" in config:
             file = self.token_file or self.secrets / "registry-token"
             config["http_config"]["authorization"]["credentials_file"] = str(file)
-            return "" if _read_secret(file) else f"write the token to {file}."
+            return "" if self._read_secret(file) else f"write the token to {file}."
         [name] = config.keys() & SECRET_FIELDS
         file = self.secrets / Path(config[name]).name
-        secret = _read_secret(file)
+        secret = self._read_secret(file)
         if not secret:
             return f"write its {'routing key' if name == 'routing_key_file' else 'URL'} to {file}."
         config[name] = str(file)
@@ -114,7 +125,33 @@ class Merger:
         return ""
 
 
-def _read_secret(file: Path) -> str:
+@lru_cache(maxsize=2)
+def outline_registry_routes(text: str) -> list[Any]:
+    """Return which alerts go to which receiver, in a form that survives Alertmanager's own spelling."""
+    try:
+        routes = create_yaml().load(text)["route"].get("routes") or ()
+    except (YAMLError, KeyError, TypeError):
+        raise SyncError("Alertmanager's status has no configuration that can be read.") from None
+    return [_outline(route) for route in routes if _is_from_registry(route)]
+
+
+def _outline(route: Any) -> tuple[Any, ...]:
+    children = [_outline(child) for child in route.get("routes") or ()]
+    return route.get("receiver"), sorted(route.get("matchers") or ()), children
+
+
+def _to_plain(configuration: Any) -> Any:
+    return json.loads(json.dumps(configuration, default=str))
+
+
+def _is_text_of(configuration: Any, text: str) -> bool:
+    try:
+        return bool(_to_plain(create_yaml().load(text)) == _to_plain(configuration))
+    except YAMLError:
+        return False
+
+
+def _read_file(file: Path) -> str:
     return file.read_text(encoding="utf-8-sig").strip() if file.is_file() else ""
 
 
