@@ -259,3 +259,8 @@
   test: tests/alerting/test_company_servers.py::test_an_inhibited_alert_is_not_met
   wrong_until: 0.9.0
   differences: []
+
+- reason: The command sync-alerts ended with 0 although the servers kept older rules and routes.
+  test: tests/alerting/test_sync_command.py::test_a_file_that_is_mounted_alone_is_never_up_to_date
+  wrong_until: 0.9.0
+  differences: []
