@@ -137,7 +137,7 @@ class CombinedMonitoringFile(MonitoringFileEndpoint):
 
 
 def _parse_flag(request: Request, parameter: OpenApiParameter) -> bool:
-    choice = request.query_params.get(parameter.name, parameter.default)
+    choice = request.query_params.get(parameter.name, str(parameter.default))
     if choice not in ("true", "false"):
         raise Invalid([Problem(parameter.name, "is not a valid value", "Use true or false.")])
     return choice == "true"

@@ -179,7 +179,7 @@ class Table:
     def _find_headings(self) -> int | None:
         """Prefer the row with the most known headings. Without any, propose the row of words above the first values."""
         width = len(self.roles)
-        known_counts = {}
+        known_counts: dict[int, int] = {}
         has_values = False
         for number, row in enumerate(self.rows[: MAX_ROWS_ABOVE_HEADINGS + 1 if width > 1 else 1], 1):
             if any(map(_VALUE.fullmatch, row)):
