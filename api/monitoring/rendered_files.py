@@ -28,8 +28,8 @@ SHARED_SLACK = OpenApiParameter(
     default="true",
     description="For `alertmanager`: whether Slack routes also send to the webhook in the secret `slack`.",
 )
-REGISTRY_RECEIVER = OpenApiParameter(
-    "registry_receiver",
+SEND_TO_REGISTRY = OpenApiParameter(
+    "send_to_registry",
     str,
     enum=["true", "false"],
     default="false",
@@ -56,7 +56,7 @@ described_file = partial(
     "not-found",
     "invalid",
     "not-acceptable",
-    parameters=(SHARED_SLACK, ENVIRONMENT, REGISTRY_RECEIVER, IF_NONE_MATCH, ETAG),
+    parameters=(SHARED_SLACK, ENVIRONMENT, SEND_TO_REGISTRY, IF_NONE_MATCH, ETAG),
     media_types=MEDIA_TYPES,
     not_modified=True,
     tags=["monitoring"],
@@ -87,9 +87,9 @@ class MonitoringFileEndpoint(Endpoint):
             raise Http404
         has_shared_slack = _parse_flag(request, SHARED_SLACK)
         is_for_operator = name == "alertmanager-config-resources"
-        has_receiver = is_for_operator and _parse_flag(request, REGISTRY_RECEIVER)
+        has_receiver = is_for_operator and _parse_flag(request, SEND_TO_REGISTRY)
         if not is_for_operator:
-            ignored_params.note(request, REGISTRY_RECEIVER.name)
+            ignored_params.note(request, SEND_TO_REGISTRY.name)
         ignored_params.note(request, "format")
         if not rendering.has_routes:
             ignored_params.note(request, SHARED_SLACK.name)

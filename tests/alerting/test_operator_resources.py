@@ -38,9 +38,9 @@ def test_the_registry_gets_alerts_only_if_its_receiver_is_asked_for(monitoring, 
         url = f"{monitoring.registry_url}/api/v1/monitoring/alertmanager-config-resources"
         return httpx.get(url, params=query, headers={"Authorization": f"Bearer {monitoring.secret}"})
 
-    unasked, asked = fetch(), fetch(registry_receiver="true")
+    unasked, asked = fetch(), fetch(send_to_registry="true")
     assert "registry-token" not in unasked.text and unasked.headers["ETag"] != asked.headers["ETag"]
-    assert fetch(registry_receiver="perhaps").status_code == 422
+    assert fetch(send_to_registry="perhaps").status_code == 422
 
     assert monitoring.sync() == 0
     (monitoring.folder / "secrets/registry-token").write_text(monitoring.secret)

@@ -16,8 +16,8 @@ MAX_ALIGNED_LINE_LENGTH = 1_000
 SPACES, WHOLE_LINES = "spaces", "line ends"
 _DELIMITERS = {"tabs": "\t", "bars": "|", "semicolons": ";", "commas": ","}
 _RULE = re.compile(r"[\s|:+]*+[-=_]{2}[\s|:+=_-]*|\|[\s|:-]*")
-_PHRASE = re.compile(r"(?:\d {1,3}[-–] {1,3}(?=\d)|\S| (?=\S)(?<=\S ))+")
-"""Words with single spaces between them. A range may be padded, as in `7 -  9`."""
+_PHRASE = re.compile(r'(?:"\w+ +"|\d {1,3}[-–] {1,3}(?=\d)|\S| (?=\S)(?<=\S ))+')
+"""Words with single spaces between them. A quoted word may be padded, and so may a range, as in `7 -  9`."""
 _NUMBER = re.compile(r"(?<!\S)\d[\d.–-]*(?!\S)")
 
 

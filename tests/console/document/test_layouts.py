@@ -103,7 +103,7 @@ def test_a_text_file_is_split_despite_padded_ranges_and_a_long_name():
     sheet = """
 Item       Columns  Type
 ------------------------
-ID         1 -  4   Text
+ID         1 -  4   "SITE  "
 SITE       5 - 12   Text
 LOCAL CODE 13       Flag
 HEIGHT    14 - 20   Real"""

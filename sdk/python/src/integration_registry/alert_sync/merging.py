@@ -32,6 +32,7 @@ class Merger:
 
     def merge(self, own_text: str, fetched_text: str) -> str:
         """Return `own_text` itself if it already has what was fetched."""
+        self.seen_secrets.clear()
         yaml = create_yaml()
         lines = [line.removesuffix("\n") + "\n" for line in io.StringIO(own_text, newline=None)]
         try:
