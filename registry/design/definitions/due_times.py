@@ -254,7 +254,7 @@ def _list_runs_of_days(timing: Timing, first_day: date, last_day: date) -> tuple
     rule = timetable.rule
     # Earlier runs can still be due, and each run opens by the one before it.
     days_back = 4 + rule.days
-    if rule.shift and rule.shift.unit == "business day":
+    if rule.shift and rule.shift.unit != "day":
         days_back += 14 + rule.days
     runs, later_count = [], 0
     for run in timetable.iter_runs(first_day - days_back * DAY):
