@@ -22,7 +22,6 @@ EXCEPTIONS = {
     "console/catalog/unmatched_calls.py MAX_COMPARED": "the names that a typo is compared with",
     "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",
     "console/dead_letters/sources.py MAX_PATHS": "examples of a full path",
-    "console/document/editing/clipboard.py MAX_ROWS_BEFORE_HEADER": "where a header is looked for",
     "console/inbox/inbox.py MAX_NOTICES": "the news always end with a link to all",
     "console/inbox/news.py MAX_ROWS": "the same",
     "console/inbox/news.py MAX_RECENT": "the same, and of approvals it only promises recent ones",
