@@ -19,6 +19,7 @@ CANDIDATES = (
     ("2027-03-31", "2028-01-15", "2028-01-15"),
     ("UTC", "Asia/Tokyo", "Asia/Tokyo"),
     ("04:00 UTC", "05:30 Asia/Tokyo", "05:30 Asia/Tokyo"),
+    ("3 days earlier", "4 days later", "4 days later"),
     ("a" * 64, "b" * 64, "b" * 64),
 )
 
