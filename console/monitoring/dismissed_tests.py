@@ -39,7 +39,7 @@ def dismiss(request: PageRequest, slug: str) -> HttpResponse:
     by = get_user(request)
     permissions.require_test_dismisser(by, integration)
     results_url = reverse("report-results", args=[slug])
-    tests = failed_tests.list_open(integration)[: failed_tests.MAX_LISTED]
+    tests = failed_tests.list_open(integration)
     if not tests:
         messages.info(request, "There is no failed test to dismiss.")
         return redirect(results_url)

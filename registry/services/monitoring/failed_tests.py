@@ -14,6 +14,7 @@ from registry.services.audit import events
 from registry.services.live.standing_results import hash_tests, select_failed_tests
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
+from registry.support.shortening import shorten
 
 MAX_LISTED = 200
 HAS_CHANGED = "One of these tests has run again, or was dismissed."
@@ -70,7 +71,7 @@ def list_open(integration: Integration) -> list[FailedTest]:
     is_in_use = Q(pk__in=served) | Q(pk__in=[integration.in_force_id, integration.current_id])
     revisions = Revision.objects.filter(is_in_use).only("number")
     tests = select_failed_tests([integration.pk])
-    return [test for test in tests if any(map(test.counts_for, revisions))]
+    return shorten([test for test in tests if any(map(test.counts_for, revisions))], MAX_LISTED, "failed tests")
 
 
 @transaction.atomic
