@@ -39,6 +39,11 @@ class Migration(migrations.Migration):
         ),
         migrations.AddField(
             model_name="alertmanager",
+            name="has_counters",
+            field=models.BooleanField(db_default=True, default=True),
+        ),
+        migrations.AddField(
+            model_name="alertmanager",
             name="notification_counts",
             field=models.JSONField(db_default=[], default=list),
         ),

@@ -82,3 +82,7 @@ def test_a_prometheus_that_is_only_for_alerts_needs_no_calls(production, ada, sc
     server = baker.make(TelemetryServer, environment=production, read_at=timezone.now())
     RuleReading.objects.create(server=server, scrapes_registry=scrapes_registry)
     assert ("none of the metrics" in browsing.text(browsing.sign_in(ada).get("/problems/"))) != scrapes_registry
+
+
+def test_delivery_is_not_known_without_the_counters():
+    assert route_to("slack: #a", has_counters=False).verdict.state == State.NOT_KNOWN

@@ -63,6 +63,8 @@ class Alertmanager(ConnectedServer):
     """The matchers and the end of each active silence."""
     inhibitions = models.JSONField(default=list, db_default=[])
     """A list of `registry.formats.monitoring.inhibitions.Inhibition`."""
+    has_counters = models.BooleanField(default=True, db_default=True)
+    """Whether the last reading included /metrics."""
     notification_counts = models.JSONField(default=list, db_default=[])
     """A list of `registry.services.monitoring.alerting.notifications.Count`."""
     hidden_webhooks = models.JSONField(default=list, db_default=[])

@@ -89,10 +89,12 @@ def _fetch(server: Alertmanager) -> Snapshot:
         "inhibitions": parse_inhibitions(configuration, [alert["labels"] for alert in firing]),
         "hidden_webhooks": list(list_hidden_webhooks(configuration)),
         "own_receivers": list_own_receivers(routes, server.environment),
+        "has_counters": False,
     }
     with suppress(promql.ServerError):  # A proxy may only pass the API on.
         metrics, earlier = client.fetch_text("/metrics"), map(Count._make, server.notification_counts)
         columns["notification_counts"] = count_notifications(metrics, earlier, configuration["route"], time.time())
+        columns["has_counters"] = "alertmanager_build_info" in metrics
     return Snapshot(
         taken_at,
         datetime.fromisoformat(status["uptime"]),

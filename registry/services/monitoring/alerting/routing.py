@@ -15,6 +15,11 @@ from registry.services.monitoring.alerting.verdicts import LOADED, State, Verdic
 from registry.services.server_readings import explain_unread
 
 _QUIET_HOURS = Verdict(State.NOT_KNOWN, "Alertmanager mutes its route at certain times.")
+_NO_COUNTERS = Verdict(
+    State.NOT_KNOWN,
+    "Alertmanager's /metrics can't be read, so failed notifications go unseen.",
+    is_installation_wide=True,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +71,7 @@ def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertE
         verdict,
         _check_way_to_registry(routes, alertmanager, evidence.reporting_problem),
         receivers,
-        tuple(name for name in receivers if deliveries[name] != LOADED),
+        tuple(name for name in receivers if deliveries[name] not in (LOADED, _NO_COUNTERS)),
         max((end for end in ends if end > now), default=None),
         inhibited_by,
     )
@@ -78,7 +83,7 @@ def _check_delivery(receiver: str, channel: str, alertmanager: Alertmanager) -> 
         return Verdict(State.NOT_DELIVERED, describe_failures(own))
     if any(count.channel == channel and not count.receiver for count in failing):
         return Verdict(State.NOT_KNOWN, describe_failures(failing), is_installation_wide=True)
-    return LOADED
+    return LOADED if alertmanager.has_counters else _NO_COUNTERS
 
 
 def _check_way_to_registry(routes: list[LoadedRoute], alertmanager: Alertmanager, token_problem: str) -> Verdict:
