@@ -24,6 +24,7 @@ from registry.models import (
     Release,
     Review,
     Revision,
+    Role,
     SignOff,
     Team,
 )
@@ -376,7 +377,7 @@ def make_save(draft: Revision, base: saving.Base, name: str, text: str, by: Pers
 def make_page_signing(client: Client, review: Review, role: str, by: Person) -> Action:
     """Return an action that signs on the page of this review round."""
     typed = {"review": review.pk, "seen": review.content_hash, "password": by.username}
-    typed["meaning"] = review.get_meaning(role)
+    typed["meaning"] = review.get_meaning(Role(role))
     return lambda: client.post(f"/integrations/{review.integration.slug}/review/sign/{role}/", typed)
 
 

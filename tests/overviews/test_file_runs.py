@@ -173,7 +173,7 @@ def test_a_run_that_the_worker_stores_while_a_page_loads_keeps_its_file(clearing
 def test_owners_excuse_runs_afterwards_and_beforehand(clearing):
     miss_second_file(clearing)
     owner, stranger = (sign_in(Person.objects.get(username=name)) for name in ("beta-lead", "delta-lead"))
-    run = re.search(r'value="([^"]+)"[^<]*\(missing\)', owner.get(EXCUSE).text)[1]
+    run = re.findall(r'value="([^"]+)"[^<]*\(missing\)', owner.get(EXCUSE).text)[0]
     assert stranger.post(EXCUSE, {"run": run, "reason": "Strike"}).status_code == 403
     for wrong in ({}, {"run": run, "reason": ""}, {"first_day": "9999-12-31"}, {"run": run, "last_day": "0001-01-01"}):
         assert owner.post(EXCUSE, {"reason": "Strike"} | wrong).status_code == 400
@@ -236,6 +236,6 @@ def test_a_draft_asks_what_an_unclear_schedule_means(clearing, ann):
     for answer in ("last day of each quarter", "A file each run"):
         page = browser.get(url)
         assert "Late files won" in page.text
-        place = re.search(r'id="timing-[^<]*<input[^<]*csrf[^<]*<input[^<]*name="at" value="([^"]+)"', page.text)[1]
+        place = re.findall(r'id="timing-[^<]*<input[^<]*csrf[^<]*<input[^<]*name="at" value="([^"]+)"', page.text)[0]
         browser.post(f"{url}repair/", {"at": place, "text": answer})
     assert "30 Jun, 04:00" in text(browser.get(url))

@@ -134,5 +134,7 @@ def test_an_earlier_id_ends_an_override_for_its_present_owner(judge, installatio
     assert installation.post("otto", f"overrides/{first.pk}/end").status_code == 409
     assert installation.post("olga", f"overrides/{first.pk}/end").json()["id"] == second["id"]
     assert "override" not in installation.fetch("local")
-    overrides.begin(first.integration, first.environment, patch=first.patch, by=installation.people["olga"], **REASON)
+    overrides.begin(
+        first.integration, first.environment, patch=first.patch, by=installation.people["olga"], reason="Again."
+    )
     assert installation.post("olga", f"overrides/{first.pk}/end").status_code == 409

@@ -30,7 +30,18 @@ LOGIN = "checks:a+b:c"
 LOOPBACK = (ip_network("127.0.0.0/8"),)
 
 
+class Server(HTTPServer):
+    status, body, encoding, reads_form = 0, b"{}", "identity", False
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.received = []
+
+
 class Handler(BaseHTTPRequestHandler):
+    server: Server
+
     def do_GET(self):
         self.server.received.append(self.headers["Authorization"])
         self.respond(200, self.server.body)
@@ -55,9 +66,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 def serve():
-    with HTTPServer(("127.0.0.1", 0), Handler) as server:
-        vars(server).update(received=[], status=0, body=b"{}", encoding="identity", reads_form=False)
-        server.url = f"http://127.0.0.1:{server.server_port}"
+    with Server() as server:
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         yield server
         server.shutdown()

@@ -39,6 +39,7 @@ def pipeline(approved, ann, sign):
 def report(*runs, runner="pytest", system=CONSUMER, revision=None):
     integration = Integration.objects.get()
     files = {run: (Path(__file__).parent / "junit" / f"{runner}-{run}.xml").read_text() for run in runs}
+    assert integration.in_force is not None
     version = to_version(revision or integration.in_force)
     return junit_reports.report(integration, version, files, by=System.objects.get(slug=system))
 
