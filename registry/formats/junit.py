@@ -37,14 +37,6 @@ class Case:
     """The class, module, package or file that failed as a whole. Such an entry is no test, and never passes."""
 
     @property
-    def place(self) -> str:
-        if self.crashed_place is not None:
-            return self.crashed_place
-        # jest and Mocha repeat the test's title as its class.
-        has_class = self.class_name and not f" {self.name}".endswith(f" {self.class_name}")
-        return self.file or (self.class_name if has_class else self.suite)
-
-    @property
     def failure_label(self) -> str:
         return f"{self.crashed_place} failed as a whole" if self.crashed_place else self.label
 
@@ -74,6 +66,10 @@ def parse(text: str) -> list[Case]:
         own_cases = [_read_case(element, suite) for element in suite.iterfind("{*}testcase")]
         if own_cases and suite.find("{*}properties/{*}property[@name='go.version']") is not None:
             own_cases = _merge_reruns(own_cases)
+        elif suite.get("name") == "pytest":
+            # It writes a failed try like a pass if a rerun follows.
+            skipped_labels = {case.label for case in own_cases if case.outcome == "skipped"}
+            own_cases = [case for case in own_cases if case.outcome != "passed" or case.label not in skipped_labels]
         cases += own_cases
     return cases
 

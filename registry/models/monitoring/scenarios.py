@@ -82,7 +82,7 @@ class FailedTest(models.Model):
 
     revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
     scenario = models.CharField(max_length=300, blank=True)
-    """The title. Without one, the row stands for the unmatched failures of a class, module, package or file."""
+    """The title. Empty if the test matches none, or a whole class, module, package or file has crashed."""
     key = models.CharField(max_length=64)
     """The hash of the test's whole name, or of that place."""
     detail = models.CharField(max_length=300)

@@ -82,11 +82,11 @@ def _index_failures(
     cases_by_title: Mapping[str, list[junit.Case]], unmatched_failures: list[junit.Case]
 ) -> dict[tuple[str, str], str]:
     """Return the name of each failure, by its scenario and key."""
-    failures = {("", _hash_place(case.place)): case for case in unmatched_failures}
-    for title, cases in cases_by_title.items():
+    failures = {}
+    for title, cases in (*cases_by_title.items(), ("", unmatched_failures)):
         for case in cases:
             if case.crashed_place is not None:
-                failures["", _hash_place(case.place)] = case
+                failures["", _hash_place(case.crashed_place)] = case
             elif case.outcome == "failed":
                 failures[title, _hash_test(case)] = case
     return {key: _format_name(case) for key, case in failures.items()}

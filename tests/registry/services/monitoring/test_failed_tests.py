@@ -140,3 +140,22 @@ def test_an_owner_dismisses_the_failures_that_they_saw(pipeline, approved, cora,
     assert Event.objects.get(kind="scenario.dismissed").details["reason"] == "It was renamed."
     report("card-fails")
     assert pipeline.read_gate("tests") == "failed"
+
+
+def send(pipeline, *cases):
+    """Each case is a test's name, and the element with its outcome."""
+    elements = "".join(f'<testcase classname="shop" name="{name}">{outcome}</testcase>' for name, outcome in cases)
+    body = {"files": {"report.xml": f'<testsuite name="pytest">{elements}</testsuite>'}}
+    return pipeline.client.post(f"{API}/scenario-results/junit", body, content_type="application/json").json()
+
+
+def test_a_shard_of_the_same_class_ends_no_unmatched_failure(pipeline):
+    send(pipeline, ("rounding", "<failure/>"))
+    send(pipeline, (PAID, ""))
+    assert pipeline.read_gate("tests", require_results="true") == "failed"
+    send(pipeline, ("rounding", ""))
+    assert pipeline.read_gate("tests", require_results="true") == "passed"
+
+
+def test_a_try_before_a_skipped_rerun_is_no_pass(pipeline):
+    assert send(pipeline, (PAID, ""), (PAID, "<skipped/>"))["stored"] == {}
