@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from django.conf import settings
 from django.urls import reverse
 
-from registry.models import Alertmanager, Broker, Organisation, Person, ReviewMode, TelemetryServer, Token
+from registry.models import Broker, Organisation, Person, ReviewMode, RuleReading, TelemetryServer, Token
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,10 +45,10 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
             TelemetryServer.objects.exists(),
         ),
         Step(
-            "Set up alerts",
+            "Load alert rules",
             "Load the alerts of your designs into Prometheus.",
             reverse("alerts-set-up"),
-            Alertmanager.objects.exists(),
+            RuleReading.objects.filter(has_rules=True).exists(),
         ),
         Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),
     ]

@@ -4,6 +4,7 @@ import pytest
 from django.utils import timezone
 from model_bakery import baker
 
+from console.set_up.steps import list_steps
 from registry.formats.monitoring.routing_tree import LoadedRoute, list_hidden_webhooks, parse_routes
 from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.variants import list_variants
@@ -86,3 +87,13 @@ def test_a_prometheus_that_is_only_for_alerts_needs_no_calls(production, ada, sc
 
 def test_delivery_is_not_known_without_the_counters():
     assert route_to("slack: #a", has_counters=False).verdict.state == State.NOT_KNOWN
+
+
+def test_connected_servers_do_not_tick_the_loading_of_rules(production):
+    def is_ticked():
+        return next(step.is_done for step in list_steps(has_integrations=False) if step.url == "/alerts/set-up/")
+
+    baker.make(Alertmanager, environment=production)
+    assert not is_ticked()
+    RuleReading.objects.create(server=baker.make(TelemetryServer, environment=production), has_rules=True)
+    assert is_ticked()
