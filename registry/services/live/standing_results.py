@@ -1,7 +1,7 @@
 """Chooses the test result that counts for each scenario and pact. Results carry over only to later versions."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any
@@ -10,6 +10,7 @@ from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
+from registry.formats import junit
 from registry.formats.exporters import pact
 from registry.models import FailedTest, Revision, ScenarioResult, Version, to_version
 from registry.models.monitoring.scenarios import RETENTION
@@ -72,10 +73,18 @@ def load_version_standing(version: Version) -> dict[str, Standing]:
 
 def end_removed(revision: Revision) -> None:
     """End the results of what a newly approved version lacks, so that they don't return with the title."""
-    titles = ["", *hash_tests(to_version(revision))]
-    for model in (ScenarioResult, FailedTest):
-        rows = model.objects.filter(revision__integration=revision.integration_id, removed_in=None)
-        rows.exclude(scenario__in=titles).update(removed_in=revision.number)
+    titles = hash_tests(to_version(revision))
+    is_standing = Q(revision__integration=revision.integration_id, removed_in=None)
+    ScenarioResult.objects.filter(is_standing).exclude(scenario__in=titles).update(removed_in=revision.number)
+    removed_ids = [test.pk for test in FailedTest.objects.filter(is_standing) if not _find_titles(test, titles)]
+    FailedTest.objects.filter(pk__in=removed_ids).update(removed_in=revision.number)
+
+
+def _find_titles(test: FailedTest, titles: Collection[str]) -> list[str]:
+    """Return the test's scenarios. A reworded one keeps the failure if its title is still in the test's name."""
+    if not test.scenario or test.scenario in titles:
+        return [test.scenario]
+    return junit.TitleMatcher(titles).match(junit.Case(test.detail, "", "failed"))
 
 
 def select_failed_tests(integration_ids: Iterable[int]) -> QuerySet[FailedTest]:
@@ -122,10 +131,12 @@ def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
 def _apply_failed_tests(standing: dict[str, Standing], version: Version, tests: list[FailedTest]) -> None:
     """Let failed tests overrule the last run. One without a scenario may belong to any of them."""
     tests_by_title = defaultdict(list)
+    titles = hash_tests(version)
     for test in tests:
-        tests_by_title[test.scenario].append(test)
+        for title in _find_titles(test, titles):
+            tests_by_title[title].append(test)
     unmatched = tests_by_title[""]
-    for title in hash_tests(version):
+    for title in titles:
         if own_tests := tests_by_title[title]:
             newest = own_tests[0]
             failure = ScenarioResult(

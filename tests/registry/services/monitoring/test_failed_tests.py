@@ -159,3 +159,12 @@ def test_a_shard_of_the_same_class_ends_no_unmatched_failure(pipeline):
 
 def test_a_try_before_a_skipped_rerun_is_no_pass(pipeline):
     assert send(pipeline, (PAID, ""), (PAID, "<skipped/>"))["stored"] == {}
+
+
+def test_a_failure_follows_a_reworded_title(pipeline):
+    report("card-fails")
+    pipeline.approve(lambda document: document["testing"]["scenarios"][0].update(title="Order is paid"))
+    report("cash-passes")
+    assert pipeline.read_gate("tests") == "failed"
+    report("card-passes")
+    assert pipeline.read_gate("tests") == "passed"
