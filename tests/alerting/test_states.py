@@ -97,3 +97,15 @@ def test_connected_servers_do_not_tick_the_loading_of_rules(production):
     assert not is_ticked()
     RuleReading.objects.create(server=baker.make(TelemetryServer, environment=production), has_rules=True)
     assert is_ticked()
+
+
+def test_a_receiver_that_is_down_is_doubted_before_alertmanager_gives_up():
+    counts, states = count_notifications("", [], {}, 0), []
+    for now_s, tries, failed_tries in ((30, 5, 5), (60, 5, 5), (300, 6, 5)):
+        metrics = (
+            f'alertmanager_notification_requests_total{{integration="slack"}} {tries}\n'
+            f'alertmanager_notification_requests_failed_total{{integration="slack"}} {failed_tries}'
+        )
+        counts = count_notifications(metrics, counts, {}, now_s)
+        states.append(route_to("slack: #a", notification_counts=counts).verdict.state)
+    assert states == [State.NOT_KNOWN, State.NOT_KNOWN, State.LOADED]

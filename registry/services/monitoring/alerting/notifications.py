@@ -10,6 +10,8 @@ from prometheus_client.parser import text_string_to_metric_families
 from registry.design.alerts.routes import format_receivers
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "e-mail", "webhook": "webhook"}
+MAX_PAUSE_S = 120
+"""Longer than the pause between two tries of one notification."""
 _PREFIX = "alertmanager_notification"
 _SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400, "w": 604_800, "y": 31_536_000}
 
@@ -22,6 +24,9 @@ class Count(NamedTuple):
     accepted: float = 0
     retried_until_s: float = 0
     """When Alertmanager will have tried the last failed notification again. 0 if none is failing."""
+    failed_tries: float = 0
+    next_try_by_s: float = 0
+    """Alertmanager keeps trying a receiver that is down, and counts the failure only after a `group_interval`."""
 
 
 def count_notifications(metrics: str, earlier: Iterable[Count], route: dict[str, Any], now_s: float) -> list[Count]:
@@ -35,14 +40,18 @@ def count_notifications(metrics: str, earlier: Iterable[Count], route: dict[str,
     for count in _parse_counts(metrics):
         last = before.get(count[:2], Count(*count[:2]))
         if count.failed < last.failed or count.accepted < last.accepted:  # Alertmanager has restarted.
-            last = last._replace(failed=0, accepted=0)
+            last = last._replace(failed=0, accepted=0, failed_tries=0)
         retried_until_s = last.retried_until_s
+        next_try_by_s = last.next_try_by_s if last.next_try_by_s > now_s else 0
+        if count.failed_tries > last.failed_tries and (count.accepted == last.accepted or not count.receiver):
+            next_try_by_s = now_s + MAX_PAUSE_S
         if count.failed > last.failed:
+            next_try_by_s = 0
             retried_until_s = now_s + 2 * _parse_seconds(route.get("group_interval", "5m"))
         elif count.accepted > last.accepted and (count.receiver or now_s > retried_until_s):
             retried_until_s = 0
-        if count.failed or retried_until_s:
-            counts.append(count._replace(retried_until_s=retried_until_s))
+        if count.failed or count.failed_tries or retried_until_s:
+            counts.append(count._replace(retried_until_s=retried_until_s, next_try_by_s=next_try_by_s))
     return counts
 
 
@@ -54,8 +63,9 @@ def _parse_counts(metrics: str) -> Iterator[Count]:
             totals[labels.get("integration", ""), labels.get("receiver_name", "")][name] += int(amount)
     for (channel, receiver), own in sorted(totals.items()):
         if channel in CHANNELS:
-            accepted = own[f"{_PREFIX}_requests_total"] - own[f"{_PREFIX}_requests_failed_total"]
-            yield Count(channel, receiver, own[f"{_PREFIX}s_failed_total"], accepted)
+            failed_tries = own[f"{_PREFIX}_requests_failed_total"]
+            accepted = own[f"{_PREFIX}_requests_total"] - failed_tries
+            yield Count(channel, receiver, own[f"{_PREFIX}s_failed_total"], accepted, failed_tries=failed_tries)
 
 
 def _parse_seconds(duration: str) -> float:
@@ -63,7 +73,7 @@ def _parse_seconds(duration: str) -> float:
 
 
 def list_failing(stored: Iterable[Iterable[Any]]) -> list[Count]:
-    return [count for count in map(Count._make, stored) if count.retried_until_s]
+    return [count for count in map(Count._make, stored) if count.retried_until_s or count.next_try_by_s]
 
 
 def describe_failures(failing: list[Count]) -> str:
