@@ -82,6 +82,8 @@ def _read_case(element: Element, suite: Element) -> Case:
         suite=suite.get("name", "")[:MAX_NAME_LENGTH],
         file=element.get("file", "")[:MAX_NAME_LENGTH],
     )
+    if case.suite == "pytest" and not case.label:
+        return replace(case, name="pytest was interrupted", outcome="failed", crashed_place=ANY_PLACE)
     if case.outcome == "failed":
         return replace(case, crashed_place=_find_crashed_place(case, element))
     return case

@@ -105,6 +105,14 @@ def test_a_pass_names_the_test_that_is_still_failed(run, tmp_path, capsys):
     assert "still failed for ann: anOrderIsPaidLate" in capsys.readouterr().out
 
 
+def test_an_interrupted_run_is_a_failure(run, tmp_path, capsys):
+    (tmp_path / "a.xml").write_text('<testsuite name="pytest"><testcase time="0.000"/></testsuite>')
+    assert run("report", "--junit", "a.xml") == 1
+    printed = capsys.readouterr()
+    assert "FAILED, and matches no scenario: pytest was interrupted" in printed.out
+    assert "only the failures are stored" in printed.err
+
+
 def test_the_api_names_its_limit(approved, client_for, ann):
     url = f"/api/v1/integrations/{approved.slug}/scenario-results/junit"
     response = client_for(ann).post(url, {"files": {"a.xml": " " * 10_000_000}}, content_type="application/json")

@@ -82,6 +82,9 @@ def _report_junit(remote: Remote, path: str, args: argparse.Namespace) -> int:
         print(f"{title}: {receipt['stored'].get(title, 'not in this run')}, version {receipt['version']}")
         if scenario["outcome"] == "failed" and receipt["stored"].get(title) != "failed":
             print(f"  still failed for {scenario['reported_by']}: {scenario['detail'] or title}")
+    if not receipt["stored"] and receipt.get("unmatched_failures"):
+        print("only the failures are stored: no test that ran has the title of a scenario in its name", file=sys.stderr)
+        return 1
     if not receipt["stored"]:
         raise ValueError("no test that ran has the title of a scenario in its name")
     return 0
