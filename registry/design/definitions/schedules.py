@@ -222,16 +222,12 @@ def _parse_long_cron(text: str, zone: ZoneInfo) -> Schedule:
     if not seconds.isdigit() or years not in ([], ["*"]) or re.search("[LW#]", weekday):
         return Schedule(is_understood=False)
     expression = " ".join("*" if field == "?" else field for field in (minute, hour, day, month, weekday))
-    schedule = _parse_cron(expression, zone)
-    if schedule.problems or years or {day, weekday} & {"*", "?"}:
-        return schedule
     # Only Spring takes both a day and a weekday. Unlike cron, it needs both to fit.
-    words = f"{_describe_cron(expression.removesuffix(weekday) + '*')}, if that is {weekday}"
-    return replace(schedule, words=words, runs=(_build_cron_times(expression, zone, needs_both_days=True),))
+    return _parse_cron(expression, zone, needs_both_days=not years)
 
 
-def _parse_cron(expression: str, zone: ZoneInfo) -> Schedule:
-    minute, hour = expression.split()[:2]
+def _parse_cron(expression: str, zone: ZoneInfo, *, needs_both_days: bool = False) -> Schedule:
+    minute, hour, day, _, weekday = expression.split()
     for step, maximum, unit in ((minute, 59, "hour"), (hour, 23, "day")):
         if (every := re.fullmatch(r"\*/(\d{1,4})", step)) and int(every[1]) > maximum:
             fix = f"Write 0 for once {'an' if unit == 'hour' else 'a'} {unit}, or an interval such as PT90M."
@@ -242,8 +238,13 @@ def _parse_cron(expression: str, zone: ZoneInfo) -> Schedule:
         return _refuse(f"{expression} never occurs", "Choose days that the months have.")
     except (CroniterBadCronError, ValueError, LookupError, TypeError, AttributeError):
         return _refuse(f"{expression} is not a cron expression", _CRON_FIX)
-    runs = (_build_cron_times(expression, zone),)
-    return Schedule(_describe_cron(expression), is_by_clock=_has_fixed_times(expression), runs=runs)
+    # A crontab also needs both days if either field begins with a star, as */2 does.
+    needs_both_days = (needs_both_days or "*" in (day[0], weekday[0])) and not {day, weekday} & {"*", "?"}
+    words = _describe_cron(expression)
+    if needs_both_days:
+        words = f"{_describe_cron(expression.removesuffix(weekday) + '*')}, if the weekday is {weekday}"
+    runs = (_build_cron_times(expression, zone, needs_both_days=needs_both_days),)
+    return Schedule(words, is_by_clock=_has_fixed_times(expression), runs=runs)
 
 
 def _describe_cron(expression: str) -> str:

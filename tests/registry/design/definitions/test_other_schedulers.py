@@ -41,6 +41,8 @@ def test_calendar_expressions_run_when_systemd_says(day):
         ("0 0 2 1-7 * MON", lambda day: day.day <= 7 and day.weekday() == 0),
         ("0 0 2 L * MON-FRI", lambda day: (day + timedelta(days=1)).day == 1 and day.weekday() < 5),
         ("0 2 1-7 * MON", lambda day: day.day <= 7 or day.weekday() == 0),
+        ("0 2 */2 * 1", lambda day: day.day % 2 and day.weekday() == 0),
+        ("0 2 1-7 * */7", lambda day: day.day <= 7 and day.weekday() == 6),
         ("0 2 * * ? *", lambda day: True),
         ("Mon/Wed/Fri at 02:00", lambda day: day.weekday() in (0, 2, 4)),
         ("Sun..Thu 02:00", lambda day: day.weekday() not in (4, 5)),
