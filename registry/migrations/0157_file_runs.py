@@ -11,6 +11,11 @@ class Migration(migrations.Migration):
     ]
 
     operations = [
+        migrations.AddField(
+            model_name="filedelivery",
+            name="former_pattern",
+            field=models.TextField(blank=True, db_default="", default=""),
+        ),
         migrations.CreateModel(
             name="FileExcuse",
             fields=[

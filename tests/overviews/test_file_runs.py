@@ -239,3 +239,25 @@ def test_a_draft_asks_what_an_unclear_schedule_means(clearing, ann):
         place = re.findall(r'id="timing-[^<]*<input[^<]*csrf[^<]*<input[^<]*name="at" value="([^"]+)"', page.text)[0]
         browser.post(f"{url}repair/", {"at": place, "text": answer})
     assert "30 Jun, 04:00" in text(browser.get(url))
+
+
+@pytest.mark.parametrize("pattern", ["C_YYYYMMDD.dat.pgp", "C_DDMMYYYY.dat"])
+def test_a_file_keeps_its_run_when_another_name_is_signed_before_the_deadline(clearing, pattern):
+    clearing.go_to(0, 12)
+    clearing.release(file_pattern="C_YYYYMMDD.dat", date_in_name="the same day")
+    clearing.go_to(1, 2.5)
+    clearing.report(file_name=f"C_{name_day(clearing, 1).replace('-', '')}.dat")
+    clearing.release(file_pattern=pattern, date_in_name="the same day")
+    clearing.go_to(2, 5)
+    assert list_outcomes() == ["in_time", "missing"]
+
+
+@pytest.mark.parametrize("prefix", ["OLD", "NEW"])
+def test_a_missed_file_can_come_under_its_old_or_new_name(clearing, prefix):
+    clearing.go_to(0, 12)
+    clearing.release(file_pattern="OLD_YYYY-MM-DD.dat", date_in_name="the same day")
+    clearing.go_to(1, 5)
+    clearing.report()
+    clearing.release(file_pattern="NEW_YYYY-MM-DD.dat", date_in_name="the same day")
+    clearing.report(file_name=f"{prefix}_{name_day(clearing, 1)}.dat")
+    assert list_outcomes() == ["late"]

@@ -45,6 +45,8 @@ class FileDelivery(models.Model):
     arrived_at = models.DateTimeField()
     source = models.CharField(max_length=100)
     """The slug of the reporting system, or "Folder check"."""
+    former_pattern = models.TextField(blank=True, default="", db_default="")
+    """The signed name when it came, if another has been released since."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("feed", "stated_at", "name"), name="file_delivery_once"),)

@@ -50,7 +50,8 @@ _ARRIVALS = r"""
             AND regexp_replace(name, '.*[/\\]', '') = regexp_replace(arrival.name, '.*[/\\]', '')
         ) < arrived_at AS is_repeated,
         ARRAY(SELECT timing_hash FROM registry_filerun WHERE feed_id = feed AND arrived_at = arrival.arrived_at
-            AND file_name = name AND closes_at <= %(changed_at)s AND id <= last_run) AS taken_by
+            AND file_name = name AND closes_at <= %(changed_at)s AND id <= last_run) AS taken_by,
+        former_pattern
     FROM unnest(%(feeds)s::bigint[], %(starts)s::timestamptz[], %(last_runs)s::bigint[])
         AS period(feed, opens_at, last_run), LATERAL (
         SELECT DISTINCT ON (arrived_at, name) * FROM registry_filedelivery

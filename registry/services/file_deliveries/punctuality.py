@@ -27,6 +27,7 @@ class Arrival(NamedTuple):
     """Whether a file with this name came before."""
     taken_by: Sequence[str] = ()
     """The timing hashes of the stored runs that it counts for."""
+    former_pattern: str = ""
 
 
 class Terms(NamedTuple):
@@ -112,8 +113,9 @@ class FileHistory:
             run.arrived_at, run.file_name, run.source = None, "", ""
             runs_by_timing[run.timing_hash].append(run)
         for arrival in arrivals:
+            pattern = arrival.former_pattern or self.terms.timing.file_pattern
             for timing_hash in runs_by_timing.keys() - arrival.taken_by:
-                if chosen := _choose_run(runs_by_timing[timing_hash], arrival):
+                if chosen := _choose_run(runs_by_timing[timing_hash], arrival, pattern):
                     chosen.arrived_at, chosen.file_name, chosen.source = arrival.at, arrival.name, arrival.source
         for run, following in zip_longest(self.open_runs, self.open_runs[1:]):
             reasons = (own.reason for own in self.excuses if own.starts_at <= run.scheduled_at <= own.ends_at)
@@ -159,17 +161,19 @@ class FileHistory:
         return f"It isn't known whether a file came by {due}"
 
 
-def _choose_run(runs: list[FileRun], arrival: Arrival) -> FileRun | None:
+def _choose_run(runs: list[FileRun], arrival: Arrival, pattern: str) -> FileRun | None:
     """A file counts for the last run that has opened. If that has its file, a new name can be an earlier run's."""
     candidates = [run for run in runs if run.opens_at <= arrival.at < run.closes_at]
     if not candidates:
         return None
     name, last = PureWindowsPath(arrival.name).name, candidates[-1]
+    if not files.read_date(pattern, name):
+        pattern = last.file_pattern
     is_monthly = last.closes_at - last.opens_at > MONTHLY
-    if arrival.is_repeated and files.is_dated(last.file_pattern, name, by_month=is_monthly):
+    if arrival.is_repeated and files.is_dated(pattern, name, by_month=is_monthly):
         return None
     if last.name_time:
-        candidates = _select_by_name(candidates, files.read_date(last.file_pattern, name))
+        candidates = _select_by_name(candidates, files.read_date(pattern, name))
     earlier = candidates[:-1] if name and not arrival.is_repeated else []
     return next((run for run in candidates[-1:] + earlier if run.arrived_at is None), None)
 

@@ -67,6 +67,13 @@ def report(
         validator.add_error("arrived_at", f"is over {RETENTION.days} days ago", "Check the year, or leave it out.")
     name = _clean_name(validator.clean_line("file_name", file_name, max_length=MAX_LINE_LENGTH, required=False))
     patterns = [own.definition.file_pattern or "*" for own in contracts if own.name == contract]
+    # A run's file may still have the name that was signed at its deadline.
+    runs = FileRun.objects.filter(feed__integration=integration, feed__environment=environment, feed__contract=contract)
+    if patterns:
+        unmet_runs = runs.filter(opens_at__lte=stated_at, closes_at__gt=stated_at).exclude(
+            outcome=FileRun.Outcome.IN_TIME
+        )
+        patterns += unmet_runs.exclude(file_pattern="").values_list("file_pattern", flat=True).distinct()
     if (
         name
         and patterns

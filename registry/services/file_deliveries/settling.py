@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.design.definitions.due_times import NEVER
 from registry.design.diff import matching
 from registry.design.record import DesignRecord
-from registry.models import Environment, FileFeed, FileRun, Integration, Revision, SyntheticCheck
+from registry.models import Environment, FileDelivery, FileFeed, FileRun, Integration, Revision, SyntheticCheck
 from registry.services.file_deliveries.histories import load_histories, load_terms
 
 BATCH = 100
@@ -62,7 +62,14 @@ def hand_over(environment: Environment, old: Revision, new: Revision) -> None:
     checks = SyntheticCheck.objects.filter(integration=old.integration_id, environment=environment)
     settle(list(feeds.values_list("pk", flat=True)))
     feeds.update(due_at=None)
-    for old_name, new_name in _find_renames(old.record, new.record).items():
+    renames = _find_renames(old.record, new.record)
+    new_patterns = {contract.name: contract.definition.file_pattern for contract in new.record.contracts}
+    for contract in old.record.contracts:
+        name, pattern = contract.name or "", contract.definition.file_pattern
+        if pattern and pattern != new_patterns.get(renames.get(name, name)):
+            deliveries = FileDelivery.objects.filter(feed__in=feeds.filter(contract=name), former_pattern="")
+            deliveries.update(former_pattern=pattern)
+    for old_name, new_name in renames.items():
         if feed := feeds.filter(contract=old_name).first():
             feeds.filter(pk=feed.pk).update(former_names=sorted({*feed.former_names, old_name}))
         for rows in (feeds, checks):
