@@ -202,6 +202,10 @@ def test_the_console_names_exactly_who_is_paged(
         if step == "revoke":
             assert check_release(production) == "not_checked"
             monitoring.issue_token(oncall)
+            # The registry refused its own webhook, so that channel is in doubt until it accepts a later notification.
+            assert monitoring.sync() == 0 and "failed to send" in read_page()
+            time.sleep(3)
+            break_provider(monitoring, report_breaker, read_page, promised)
         if silence:
             silence = monitoring.end_silence(silence)
 

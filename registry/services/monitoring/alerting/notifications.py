@@ -27,6 +27,8 @@ class Count(NamedTuple):
     failed_tries: float = 0
     next_try_by_s: float = 0
     """Alertmanager keeps trying a receiver that is down, and counts the failure only after a `group_interval`."""
+    has_given_up: bool = False
+    """Whether the retries had stopped at this reading. Only then is what the next one counts known to be later."""
 
 
 def count_notifications(metrics: str, earlier: Iterable[Count], route: dict[str, Any], now_s: float) -> list[Count]:
@@ -48,10 +50,14 @@ def count_notifications(metrics: str, earlier: Iterable[Count], route: dict[str,
         if count.failed > last.failed:
             next_try_by_s = 0
             retried_until_s = now_s + 2 * _parse_seconds(route.get("group_interval", "5m"))
-        elif count.accepted > last.accepted and (count.receiver or now_s > retried_until_s):
+        elif count.accepted > last.accepted and (count.receiver or last.has_given_up):
             retried_until_s = 0
         if count.failed or count.failed_tries or retried_until_s:
-            counts.append(count._replace(retried_until_s=retried_until_s, next_try_by_s=next_try_by_s))
+            counts.append(
+                count._replace(
+                    retried_until_s=retried_until_s, next_try_by_s=next_try_by_s, has_given_up=now_s > retried_until_s
+                )
+            )
     return counts
 
 
