@@ -146,6 +146,7 @@ class Migration(migrations.Migration):
                     models.Q(
                         ("arrived_at__gt", models.F("due_at")), ("arrived_at__isnull", False), ("outcome", "late")
                     ),
+                    models.Q(("arrived_at", None), ("outcome", "awaited")),
                     models.Q(("arrived_at", None), ("is_watched", True), ("outcome", "missing")),
                     models.Q(("arrived_at", None), ("is_watched", False), ("outcome", "not_watched")),
                     models.Q(("outcome", "excused"), models.Q(("excuse", ""), _negated=True)),

@@ -261,3 +261,16 @@ def test_a_missed_file_can_come_under_its_old_or_new_name(clearing, prefix):
     clearing.release(file_pattern="NEW_YYYY-MM-DD.dat", date_in_name="the same day")
     clearing.report(file_name=f"{prefix}_{name_day(clearing, 1)}.dat")
     assert list_outcomes() == ["late"]
+
+
+@pytest.mark.parametrize(("hour", "outcome"), [(5.5, "in_time"), (7, "late"), (None, "missing")])
+def test_a_waiting_run_keeps_its_deadline_if_the_new_one_has_passed(clearing, hour, outcome):
+    clearing.go_to(0, 12)
+    miss_second_file(clearing, deadline="06:00 UTC")
+    clearing.release(deadline="04:00 UTC")
+    assert "fails" not in clearing.states
+    if hour:
+        clearing.go_to(2, hour)
+        clearing.report()
+    clearing.go_to(2, 8)
+    assert list_outcomes() == ["in_time", outcome]

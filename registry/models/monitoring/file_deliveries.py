@@ -62,7 +62,7 @@ class FileDelivery(models.Model):
 
 
 class FileRun(models.Model):
-    """A deadline that has passed. It keeps the terms under which it was due, whatever is released later."""
+    """A deadline that has passed, or that a release would have skipped. It keeps its terms, whatever is released."""
 
     class Outcome(models.TextChoices):
         IN_TIME = "in_time", "In time"
@@ -96,6 +96,7 @@ class FileRun(models.Model):
             models.CheckConstraint(
                 condition=Q(outcome="in_time", arrived_at__isnull=False, arrived_at__lte=F("due_at"))
                 | Q(outcome="late", arrived_at__isnull=False, arrived_at__gt=F("due_at"))
+                | Q(outcome="awaited", arrived_at=None)
                 | Q(outcome="missing", arrived_at=None, is_watched=True)
                 | Q(outcome="not_watched", arrived_at=None, is_watched=False)
                 | (Q(outcome="excused") & ~Q(excuse="")),

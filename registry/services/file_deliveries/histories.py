@@ -89,7 +89,7 @@ def load_histories(all_terms: Sequence[Terms], now: datetime, *, changed_at: dat
     for history in histories:
         history.runs += _build_new_runs(history, open_since.get(history.feed.pk) or now)
         history.runs.sort(key=lambda run: (run.due_at, run.scheduled_at))
-        history.open_runs = [run for run in history.runs if run.pk is None or run.closes_at > changed_at]
+        history.open_runs = [run for run in history.runs if _is_open(run, changed_at)]
     arrivals = _load_arrivals(by_feed, changed_at) if by_feed else {}
     _add_excuses(by_feed, now)
     for history in histories:
@@ -115,6 +115,10 @@ def _add_excuses(by_feed: dict[int, FileHistory], now: datetime) -> None:
     since = min([now, *starts]) - EXCUSES_LISTED_FOR
     for excuse in FileExcuse.objects.filter(feed__in=by_feed, ends_at__gte=since).order_by("starts_at"):
         by_feed[excuse.feed_id].excuses.append(excuse)
+
+
+def _is_open(run: FileRun, changed_at: datetime) -> bool:
+    return run.pk is None or run.outcome == FileRun.Outcome.AWAITED or run.closes_at > changed_at
 
 
 def _build_new_runs(history: FileHistory, since: datetime) -> list[FileRun]:

@@ -4,8 +4,10 @@ from collections.abc import Collection
 from datetime import datetime, timedelta
 
 from django.db import transaction
+from django.db.models import QuerySet
 from django.utils import timezone
 
+from registry.design.definitions import due_times
 from registry.design.definitions.due_times import NEVER
 from registry.design.diff import matching
 from registry.design.record import DesignRecord
@@ -38,7 +40,7 @@ def settle(feed_ids: Collection[int], *, changed_at: datetime = NEVER) -> None:
     for history in histories:
         if history.feed.pk not in feed_ids:
             continue
-        runs += [run for run in history.open_runs if run.due_at < now]
+        runs += [run for run in history.open_runs if run.pk or run.due_at < now]
         if next_run := history.next_run:
             history.feed.due_at = next_run.due_at
             awaiting_feeds.append(history.feed)
@@ -63,6 +65,7 @@ def hand_over(environment: Environment, old: Revision, new: Revision) -> None:
     settle(list(feeds.values_list("pk", flat=True)))
     feeds.update(due_at=None)
     renames = _find_renames(old.record, new.record)
+    _keep_waiting_runs(feeds, new.record, renames)
     new_patterns = {contract.name: contract.definition.file_pattern for contract in new.record.contracts}
     for contract in old.record.contracts:
         name, pattern = contract.name or "", contract.definition.file_pattern
@@ -77,6 +80,19 @@ def hand_over(environment: Environment, old: Revision, new: Revision) -> None:
             if rows.filter(contract=old_name).update(contract=""):
                 rows.filter(contract=new_name).update(contract=old_name)
                 rows.filter(contract="").update(contract=new_name)
+
+
+def _keep_waiting_runs(feeds: QuerySet[FileFeed], new: DesignRecord, renames: dict[str, str]) -> None:
+    """Store the runs whose new deadline has passed while their old one hasn't. Neither version would judge them."""
+    now = timezone.now()
+    timings = {contract.name: due_times.Timing.of(contract.definition) for contract in new.contracts}
+    for history in load_histories(load_terms(feeds), now):
+        timing = timings.get(renames.get(history.terms.contract, history.terms.contract))
+        waiting = [run for run in history.open_runs if run.pk is None and run.due_at >= now]
+        if timing and waiting and history.feed.pk:
+            new_runs = due_times.read(timing).list_runs(waiting[0].scheduled_at - due_times.DAY, now)
+            skipped_times = {run.scheduled_at for run in new_runs if run.due_at < now}
+            FileRun.objects.bulk_create(run for run in waiting if run.scheduled_at in skipped_times)
 
 
 def _find_renames(old: DesignRecord, new: DesignRecord) -> dict[str, str]:
