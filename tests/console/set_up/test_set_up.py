@@ -6,7 +6,19 @@ import pytest
 
 from registry.design import skeletons
 from registry.design.record.findings import Severity
-from registry.models import Environment, Event, Integration, Organisation, Person, Revision, System, Team, Token
+from registry.models import (
+    Environment,
+    Event,
+    Integration,
+    Organisation,
+    Person,
+    Revision,
+    RuleReading,
+    System,
+    Team,
+    TelemetryServer,
+    Token,
+)
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
@@ -107,6 +119,7 @@ def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, setti
     letters.create_broker(catalog.environments["staging"])
     telemetry.connect("https://prometheus.example.com")
     browser.post("/alerts/set-up/", {"alertmanager": "https://alertmanager.example.com"})
+    RuleReading.objects.update_or_create(server=TelemetryServer.objects.get(), defaults={"has_rules": True})
     assert "Set up Acme" in text(browser.get("/"))
     settings.OIDC_ISSUER = "https://id.example.com"
     assert "Set up Acme" not in text(browser.get("/"))
