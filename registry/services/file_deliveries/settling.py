@@ -88,8 +88,8 @@ def _keep_waiting_runs(feeds: QuerySet[FileFeed], new: DesignRecord, renames: di
     timings = {contract.name: due_times.Timing.of(contract.definition) for contract in new.contracts}
     for history in load_histories(load_terms(feeds), now):
         timing = timings.get(renames.get(history.terms.contract, history.terms.contract))
-        waiting = [run for run in history.open_runs if run.pk is None and run.due_at >= now]
-        if timing and waiting and history.feed.pk:
+        waiting = [run for run in history.open_runs if not run.pk and run.due_at >= now]
+        if timing is not None and waiting and history.feed.pk:
             new_runs = due_times.read(timing).list_runs(waiting[0].scheduled_at - due_times.DAY, now)
             skipped_times = {run.scheduled_at for run in new_runs if run.due_at < now}
             FileRun.objects.bulk_create(run for run in waiting if run.scheduled_at in skipped_times)

@@ -9,7 +9,7 @@ from django.core.cache import cache
 from django.test import Client
 from django.utils import timezone
 
-from registry.models import ApprovalRule, Comment, Person, Review, Revision, SignOff, Thread, Visit
+from registry.models import ApprovalRule, Comment, Person, Review, Revision, Role, SignOff, Thread, Visit
 from registry.services.accounts import delegations
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape
@@ -168,7 +168,11 @@ def test_an_untouched_roles_signature_is_carried_over_with_the_password(
     sign(review, "consumer_lead", "provider_lead")
     second = start_next_round(review, ann)
     assert "Carry my signature over" in get_html(by_cora.get(REVIEW_URL))
-    form_data = {"review": str(second.pk), "seen": second.content_hash}
+    form_data = {
+        "review": str(second.pk),
+        "seen": second.content_hash,
+        "meaning": second.get_meaning(Role.CONSUMER_LEAD),
+    }
     url = "/integrations/orders-to-payments/review/carry/consumer_lead/"
     assert 'name="password"' in get_html(by_cora.get(url))
     for password in ({}, {"password": "wrong"}):
