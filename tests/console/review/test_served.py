@@ -3,6 +3,7 @@
 import json
 import re
 from datetime import timedelta
+from html import unescape
 
 import pytest
 from django.utils import timezone
@@ -175,7 +176,7 @@ def test_the_forms_of_the_submit_and_review_pages_sign_after_a_roll_back(client,
     client.force_login(cora)
     address = f"{REVIEW}sign/consumer_lead/"
     hidden_fields = re.findall(r'name="(review|seen|forecast|meaning)" value="([^"]+)"', markup(client.get(REVIEW)))
-    client.post(address, dict(hidden_fields) | {"password": "cora"})
+    client.post(address, {name: unescape(typed) for name, typed in hidden_fields} | {"password": "cora"})
     assert {sign_off.role for sign_off in Review.objects.open().get().sign_offs.all()} == {"author", "consumer_lead"}
 
 
