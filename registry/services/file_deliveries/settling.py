@@ -4,7 +4,6 @@ from collections.abc import Collection
 from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.design.definitions import due_times
@@ -13,6 +12,7 @@ from registry.design.diff import matching
 from registry.design.record import DesignRecord
 from registry.models import Environment, FileDelivery, FileFeed, FileRun, Integration, Revision, SyntheticCheck
 from registry.services.file_deliveries.histories import load_histories, load_terms
+from registry.services.file_deliveries.punctuality import FileHistory
 
 BATCH = 100
 MAX_BATCHES = 10
@@ -31,8 +31,8 @@ def settle_due() -> None:
             settle(list(due.filter(integration__in=keys).values_list("pk", flat=True)))
 
 
-def settle(feed_ids: Collection[int], *, changed_at: datetime = NEVER) -> None:
-    """`changed_at` is the earliest moment about which something new is known."""
+def settle(feed_ids: Collection[int], *, changed_at: datetime = NEVER) -> list[FileHistory]:
+    """Return what was judged. `changed_at` is the earliest moment about which something new is known."""
     now = timezone.now()
     feeds = FileFeed.objects.filter(pk__in=feed_ids)
     histories = load_histories(load_terms(feeds), now, changed_at=changed_at)
@@ -54,6 +54,7 @@ def settle(feed_ids: Collection[int], *, changed_at: datetime = NEVER) -> None:
     )
     feeds.update(settled_at=now, due_at=now + MAX_PAUSE)
     FileFeed.objects.bulk_update(awaiting_feeds, ("due_at",))
+    return histories
 
 
 def hand_over(environment: Environment, old: Revision, new: Revision) -> None:
@@ -62,10 +63,10 @@ def hand_over(environment: Environment, old: Revision, new: Revision) -> None:
         return
     feeds = FileFeed.objects.filter(integration=old.integration_id, environment=environment)
     checks = SyntheticCheck.objects.filter(integration=old.integration_id, environment=environment)
-    settle(list(feeds.values_list("pk", flat=True)))
+    histories = settle(list(feeds.values_list("pk", flat=True)))
     feeds.update(due_at=None)
     renames = _find_renames(old.record, new.record)
-    _keep_waiting_runs(feeds, new.record, renames)
+    _keep_waiting_runs(histories, new.record, renames)
     new_patterns = {contract.name: contract.definition.file_pattern for contract in new.record.contracts}
     for contract in old.record.contracts:
         name, pattern = contract.name or "", contract.definition.file_pattern
@@ -82,11 +83,11 @@ def hand_over(environment: Environment, old: Revision, new: Revision) -> None:
                 rows.filter(contract="").update(contract=new_name)
 
 
-def _keep_waiting_runs(feeds: QuerySet[FileFeed], new: DesignRecord, renames: dict[str, str]) -> None:
+def _keep_waiting_runs(histories: list[FileHistory], new: DesignRecord, renames: dict[str, str]) -> None:
     """Store the runs whose new deadline has passed while their old one hasn't. Neither version would judge them."""
-    now = timezone.now()
     timings = {contract.name: due_times.Timing.of(contract.definition) for contract in new.contracts}
-    for history in load_histories(load_terms(feeds), now):
+    for history in histories:
+        now = history.now
         timing = timings.get(renames.get(history.terms.contract, history.terms.contract))
         waiting = [run for run in history.open_runs if not run.pk and run.due_at >= now]
         if timing is not None and waiting and history.feed.pk:
