@@ -6,12 +6,18 @@ from datetime import date
 from typing import NamedTuple
 
 from ..record.base import MAX_LINE_LENGTH
-from ..record.deadlines import list_meanings
+from ..record.deadlines import WEEKDAYS, list_meanings
 from . import day_rules, due_times, files
 from .due_times import DAY, Obstacle, Timetable, Timing
 
 _BRITISH = ("GB-ENG", "GB-SCT", "GB-NIR")
-_QUARTER_DAYS = ("first day", "first business day", "last day", "last business day")
+_PLACES = ("first day", "first business day", "last day", "last business day")
+_PERIOD = re.compile(
+    r"(?i)(?:(?P<period>week|month|quarter|year)ly|(?P<ended>month|quarter|year)[ -]end"
+    r"|(?:at )?(?:the )?end of (?:the |each )?(?P<ending>month|quarter|year))"
+    r"(?=$|,? (?:at )?\d\d?(?:[:.h]\d\d| ?[ap]m))"
+)
+"""A period without its day, and perhaps with a time."""
 
 
 class Question(NamedTuple):
@@ -36,20 +42,26 @@ def _ask_for_days(timetable: Timetable, today: date) -> Iterator[Question]:
     if match and timetable.schedule.runs:
         last_day = text.replace(match[0], "last day of the month")
         yield _ask("Months without this day have no run. Do you mean the last day?", "schedule", [last_day])
-    if timetable.schedule.is_understood:
+    if match := _PERIOD.match(text):
+        yield _ask("On which day?", "schedule", (days + text[match.end() :] for days in _list_days(match)))
+    elif timetable.schedule.is_understood:
         return
-    if meanings := list_meanings(text):
+    elif meanings := list_meanings(text):
         yield _ask("Which time do you mean?", "schedule", meanings)
-    elif match := re.match(r"(?i)quarterly", text):
-        yield _ask(
-            "On which day?", "schedule", (f"{day} of each quarter{text[match.end() :]}" for day in _QUARTER_DAYS)
-        )
     elif match := re.match(rf"(?i)every (?:other|second) ({day_rules.WEEKDAY})\b(?: from [\d-]+)?", text):
         weekdays = day_rules.parse_weekdays(match[1].lower())
         days = [today + count * DAY for count in range(14)]
         starts = [day for day in days if day.weekday() in weekdays]
         answers = (f"every other {match[1]} from {day}{text[match.end() :]}" for day in starts)
         yield _ask("Which run is the next?", "schedule", answers)
+
+
+def _list_days(match: re.Match[str]) -> list[str]:
+    period = (match["period"] or match["ending"] or match["ended"]).lower()
+    if period == "week":
+        return [f"{weekday}s" for weekday in WEEKDAYS]
+    places = _PLACES if match["period"] else _PLACES[2:]
+    return [f"{place} of each {period}" for place in places]
 
 
 def _ask_for_calendar(timetable: Timetable) -> Iterator[Question]:
