@@ -2,9 +2,10 @@
 
 import re
 import unicodedata
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import accumulate
+from pathlib import PureWindowsPath
 from typing import Literal
 from xml.etree.ElementTree import Element, ParseError
 
@@ -32,9 +33,18 @@ class Case:
     class_name: str
     outcome: Outcome
     suite: str = ""
+    suite_path: str = ""
+    """The names of all suites around it."""
     file: str = ""
     crashed_place: str | None = None
     """The class, module, package or file that failed as a whole. Such an entry is no test, and never passes."""
+
+    @property
+    def identity(self) -> tuple[str, str, str]:
+        """What tells it from other tests. Suites may be named after shards, and whole paths after machines."""
+        has_class = self.class_name not in ("", "test", self.name)
+        file = "" if PureWindowsPath(self.file).anchor else self.file
+        return self.label, "" if has_class else self.suite_path, file
 
     @property
     def failure_label(self) -> str:
@@ -62,8 +72,8 @@ def parse(text: str) -> list[Case]:
     if _get_tag(root) not in ("testsuites", "testsuite"):
         raise UnreadableReport("is not JUnit XML, which begins with <testsuites> or <testsuite>")
     cases = []
-    for suite in root.iter():
-        own_cases = [_read_case(element, suite) for element in suite.iterfind("{*}testcase")]
+    for suite, path in _iter_suites(root):
+        own_cases = [_read_case(element, suite, path) for element in suite.iterfind("{*}testcase")]
         if own_cases and suite.find("{*}properties/{*}property[@name='go.version']") is not None:
             own_cases = _merge_reruns(own_cases)
         elif suite.get("name") == "pytest":
@@ -74,12 +84,24 @@ def parse(text: str) -> list[Case]:
     return cases
 
 
-def _read_case(element: Element, suite: Element) -> Case:
+def _iter_suites(root: Element) -> Iterator[tuple[Element, str]]:
+    """Yield each element that may have tests, with its name below those of the suites around it."""
+    waiting = [(root, "")]
+    while waiting:
+        element, path = waiting.pop()
+        if _get_tag(element) == "testsuite":
+            path = f"{path}/{element.get('name', '')}"[-MAX_NAME_LENGTH:]
+        yield element, path
+        waiting += [(child, path) for child in reversed(element) if len(child)]
+
+
+def _read_case(element: Element, suite: Element, suite_path: str) -> Case:
     case = Case(
         name=element.get("name", "")[:MAX_NAME_LENGTH],
         class_name=element.get("classname", "")[:MAX_NAME_LENGTH],
         outcome=_get_outcome(element),
         suite=suite.get("name", "")[:MAX_NAME_LENGTH],
+        suite_path=suite_path,
         file=element.get("file", "")[:MAX_NAME_LENGTH],
     )
     if case.suite == "pytest" and not case.label:

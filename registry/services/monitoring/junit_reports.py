@@ -102,7 +102,7 @@ def _list_passed_keys(cases: list[junit.Case]) -> set[str]:
 
 
 def _hash_test(case: junit.Case) -> str:
-    return sha256(f"test {case.label}".encode()).hexdigest()
+    return sha256(f"test {case.identity!a}".encode()).hexdigest()
 
 
 def _hash_place(place: str) -> str:

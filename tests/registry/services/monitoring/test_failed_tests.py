@@ -168,3 +168,30 @@ def test_a_failure_follows_a_reworded_title(pipeline):
     assert pipeline.read_gate("tests") == "failed"
     report("card-passes")
     assert pipeline.read_gate("tests") == "passed"
+
+
+@pytest.mark.parametrize(
+    "form",
+    [
+        '<testsuite name="{0}"><testcase name="{1}" classname="test">{2}</testcase></testsuite>',
+        '<testsuite name="{0}"><testsuite name="shop"><testcase name="{1}">{2}</testcase></testsuite></testsuite>',
+        '<testsuite name="{0}"><testcase name="{1}" classname="{1}">{2}</testcase></testsuite>',
+        '<testsuite name="all"><testcase name="{1}" classname="Shop" file="{0}.test.js">{2}</testcase></testsuite>',
+    ],
+    ids=["node", "nested", "ctest", "files"],
+)
+def test_a_test_of_the_same_name_in_another_place_ends_no_failure(pipeline, form):
+    integration, system = Integration.objects.get(), System.objects.get(slug=CONSUMER)
+    for place, failure, state in (("card", "<failure/>", "failed"), ("cash", "", "failed"), ("card", "", "passed")):
+        files = {"shard": f"<testsuites>{form.format(place, PAID, failure)}</testsuites>"}
+        junit_reports.report(integration, to_version(integration.in_force), files, by=system)
+        assert pipeline.read_gate("tests") == state
+
+
+def test_a_test_with_a_class_is_the_same_on_each_machine_and_shard(pipeline):
+    integration, system = Integration.objects.get(), System.objects.get(slug=CONSUMER)
+    for number, failure, state in ((1, "<failure/>", "failed"), (2, "", "passed")):
+        case = f'<testcase name="{PAID}" classname="Shop" file="/builds/{number}/shop.rb">{failure}</testcase>'
+        files = {"shard": f'<testsuite name="rspec{number}">{case}</testsuite>'}
+        junit_reports.report(integration, to_version(integration.in_force), files, by=system)
+        assert pipeline.read_gate("tests") == state
