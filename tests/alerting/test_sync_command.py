@@ -154,3 +154,22 @@ def test_a_file_in_json_is_written_anew(tmp_path):
     own_text = '{"route": {"receiver": "a"}, "receivers": [{"name": "a"}]}'
     text = Merger(tmp_path, None, has_url_files=True).merge(own_text, "route: {routes: []}\nreceivers: [name: b]")
     assert yaml.safe_load(text)["receivers"] == [{"name": "a"}, {"name": "b"}]
+
+
+@pytest.mark.parametrize("has_url_files", [True, False])
+def test_a_generated_receiver_follows_its_secret_also_if_an_own_route_uses_it(tmp_path, has_url_files):
+    name, secret = "webhook: on-call", tmp_path / "webhook-on-call"
+    route = {"matchers": ['integration!=""'], "receiver": "unrouted", "routes": [{"receiver": name}]}
+    receivers = [{"name": "unrouted"}, {"name": name, "webhook_configs": [{"url_file": secret.name}]}]
+    fetched = yaml.safe_dump({"route": {"routes": [route]}, "receivers": receivers})
+    text = yaml.safe_dump({"route": {"receiver": name}, "receivers": [{"name": name}]})
+    for url in ("http://127.0.0.1/old", "http://127.0.0.1/new"):
+        secret.write_text(url)
+        text = Merger(tmp_path, None, has_url_files).merge(text, fetched)
+        [config] = yaml.safe_load(text)["receivers"][0]["webhook_configs"]
+        assert config == ({"url_file": str(secret)} if has_url_files else {"url": url})
+
+    configuration = yaml.safe_load(text)
+    configuration["receivers"][0]["webhook_configs"][0]["max_alerts"] = 5
+    edited = yaml.safe_dump(configuration)
+    assert Merger(tmp_path, None, has_url_files).merge(edited, fetched) == edited

@@ -74,10 +74,10 @@ class Merger:
         has_mail_server = bool((configuration.get("global") or {}).get("smtp_smarthost"))
         for receiver in fetched["receivers"]:
             name = receiver["name"]
-            if name in used_names:
-                continue  # One of the file's own routes depends on it as it is.
             old = receivers[positions[name]] if name in positions else {}
             problem = self._complete(receiver, has_mail_server=has_mail_server)
+            if name in used_names and not _is_unedited(old, receiver):
+                continue  # One of the file's own routes depends on it as it is.
             if problem and len(old) > 1 and not self._has_lost_its_secret(old):
                 continue  # It has a destination, perhaps with a secret that this process can't see.
             if problem:
@@ -139,6 +139,18 @@ def outline_registry_routes(text: str) -> list[Any]:
 def _outline(route: Any) -> tuple[Any, ...]:
     children = [_outline(child) for child in route.get("routes") or ()]
     return route.get("receiver"), sorted(route.get("matchers") or ()), children
+
+
+def _is_unedited(old: Any, generated: Any) -> bool:
+    """Whether a receiver such as `webhook: on-call` only lacks its destination, or has an earlier URL."""
+    return ": " in generated["name"] and (len(old) == 1 or _drop_urls(old) == _drop_urls(generated))
+
+
+def _drop_urls(receiver: Any) -> Any:
+    plain = _to_plain(receiver)
+    for config in plain.get("webhook_configs") or ():
+        config.pop("url", None)
+    return plain
 
 
 def _to_plain(configuration: Any) -> Any:
