@@ -15,6 +15,7 @@ from registry.formats.pasted.layouts import parse_layout
 from registry.formats.pasted.tables import Table
 
 Plain = dict[str, Any]
+ONE_EARLY = "The first field starts in the last position of another. Check whether the starts are counted from 0."
 
 
 def is_layout(start: Start, table: Table) -> bool:
@@ -41,6 +42,9 @@ def paste_layout(start: Start, table: Table) -> list[str]:
     for record_type, fields in fields_by_type.items():
         if not is_named:
             _require_same_record(rows_by_type[record_type], fields)
+        if not layout.counts_from_zero and _starts_one_early(rows_by_type[record_type], fields):
+            table.require_answers(ONE_EARLY)
+            layout.remarks.insert(0, ONE_EARLY)
         rows_by_type[record_type], written_rows = _merge(items, rows_by_type[record_type], fields)
         pasted_rows.update(written_rows)
     rows = list(chain.from_iterable(rows_by_type.values()))
@@ -93,13 +97,22 @@ def _require_same_record(rows: list[Node], fields: list[Plain]) -> None:
         )
 
 
+def _starts_one_early(rows: list[Node], fields: list[Plain]) -> bool:
+    """Only the first part of a sheet shows that it counts from 0."""
+    first = min(fields, key=lambda plain: plain["start"])
+    others = [row.stored for row in rows if row.stored.name != first["name"] and row.stored.positions]
+    return first["start"] > 1 and any(other.positions[-1] == first["start"] for other in others)
+
+
 def _merge(items: Node, rows: list[Node], fields: list[Plain]) -> tuple[list[Node], list[Node]]:
     """Return all rows, and the pasted ones. A field of the same name keeps its row, its comments and other cells."""
     rows_by_name = defaultdict(list)
     positions = _span(fields)
     merged_rows, written_rows = [], []
+    is_further_part = not any(_is_covered(row, positions) for row in rows)
     for row in rows:
-        if row.stored.is_filler and row["start"].stored and positions.start > 1 and not _is_covered(row, positions):
+        # A whole new version may move a field. Another part of the record may have a field of the same name.
+        if row["start"].stored and (is_further_part or positions.start > 1) and not _is_covered(row, positions):
             merged_rows.append(row)
         else:
             rows_by_name[row["name"].stored].append(row)

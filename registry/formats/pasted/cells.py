@@ -18,7 +18,7 @@ _DELIMITERS = {"tabs": "\t", "bars": "|", "semicolons": ";", "commas": ","}
 _RULE = re.compile(r"[\s|:+]*+[-=_]{2}[\s|:+=_-]*|\|[\s|:-]*")
 _PHRASE = re.compile(r'(?:"\w+ +"|\d {1,3}[-–] {1,3}(?=\d)|\S| (?=\S)(?<=\S ))+')
 """Words with single spaces between them. A quoted word may be padded, and so may a range, as in `7 -  9`."""
-_CODE_CELL = re.compile(r"^\s*`([^`]+)`\s*$")
+_MARKED_CELL = re.compile(r"^\s*(`|\*\*)([^`*]+)\1\s*$")
 _NUMBER = re.compile(r"(?<!\S)\d[\d.–-]*(?!\S)")
 
 
@@ -56,7 +56,7 @@ def _split_at(lines: list[str], delimiter: str) -> list[list[str]]:
     except csv.Error:
         rows = [line.split(delimiter) for line in lines]
     if delimiter == "|":
-        rows = [[_CODE_CELL.sub(r"\1", cell) for cell in row] for row in rows]
+        rows = [[_MARKED_CELL.sub(r"\2", cell) for cell in row] for row in rows]
     return [[cell.strip() for cell in row] for row in rows]
 
 

@@ -5,7 +5,7 @@ import unicodedata
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from typing import Any
 
 from registry.design.definitions.layouts import UNUSED_NAME
@@ -17,7 +17,11 @@ from .layout_headings import POSITIONS, recognize
 from .tables import SHOWN_ROWS, SKIP, Table
 
 MAX_UNCLEAR_ROWS = 50
+MAX_PARTS = 20
 _FIELD_OR_NOT = {"field": "A field", SKIP: "Leave out"}
+_FIELD_OR_GROUP = {"field": "A field", SKIP: "Leave out: the rows below are its parts"}
+_ROW_NUMBER = re.compile(r"\d+(?:\.\d+)*")
+_FIRST_PART = re.compile(r"[.-]0?1|\.?[aA]")
 _TITLE_OR_NOT = {"title": "Begins a record type", SKIP: "Leave out"}
 _FROM_ZERO = re.compile(r"offset|zero|\b0", re.IGNORECASE)
 _NUMBER = re.compile(
@@ -39,6 +43,7 @@ class PastedLayout:
     """The values of each column of the record. Those for which the sheet has no heading are absent."""
     remarks: list[str] = field(default_factory=list)
     skipped_rows: list[str] = field(default_factory=list)
+    counts_from_zero: bool = False
 
 
 @dataclass(slots=True)
@@ -85,13 +90,12 @@ def join_description(headings: Row, roles: Sequence[str], row: Row) -> str:
 class _Reader:
     def __init__(self, table: Table) -> None:
         self.table = table
-        self.layout = PastedLayout()
+        self.layout = PastedLayout(counts_from_zero="offset" in table.roles)
         self.headings, self.roles = table.headings, table.roles
         self.sections: list[_Section] = []
         self.titles: dict[int, str] = {}
         self.body_start = table.heading_number or 0
         self.has_ranges = False
-        self.counts_from_zero = "offset" in table.roles
         self.sheet_sums: Counter[str] = Counter()
 
     def read_row(self, index: int, row: Row) -> None:
@@ -147,7 +151,18 @@ class _Reader:
         is_sparse = not cells["name"] or 2 * count_filled(self.table.rows[index]) <= len(self.roles)
         if has_only_words or (is_sparse and not self.sections and not self.body_start):
             return self._choose(index, _FIELD_OR_NOT) == "field"
+        if positions.keys() == {"length"} and self._has_numbered_parts(index):
+            return self._choose(index, _FIELD_OR_GROUP) == "field"
         return not self._is_total(index, cells, positions)
+
+    def _has_numbered_parts(self, index: int) -> bool:
+        """Whether row 2.1 follows row 2. Without starts, the group and its parts would both take room."""
+        for below in self.table.rows[index + 1 : index + 2]:
+            for number, next_number in zip(self.table.rows[index], below, strict=True):
+                is_below = _ROW_NUMBER.fullmatch(number) and next_number.startswith(number)
+                if is_below and _FIRST_PART.fullmatch(next_number.removeprefix(number)):
+                    return True
+        return False
 
     def _is_total(self, index: int, cells: dict[str, str], positions: dict[str, str]) -> bool:
         """Neither name nor sum is enough: a trailer has a field called Total, and a field may fill half a line."""
@@ -260,6 +275,7 @@ class _Reader:
             elif section.title:
                 layout.skipped_rows.append(section.title)
         layout.skipped_rows += self.titles.values()
+        layout.remarks[:0] = _describe_groups(layout.fields)
         self._complete_positions()
         layout.remarks = list(dict.fromkeys(layout.remarks))
         return layout
@@ -272,7 +288,7 @@ class _Reader:
         if POSITIONS.intersection(self.roles) == {"end"}:
             return "No column has the starts or the lengths."
         start_heading = dict(zip(self.roles, self.headings, strict=True)).get("start", "")
-        if _FROM_ZERO.search(start_heading) and not self.counts_from_zero:
+        if _FROM_ZERO.search(start_heading) and not self.layout.counts_from_zero:
             return "Check whether the starts are counted from 0."
         overlaps = []
         for above, below in pairwise(fields):
@@ -283,18 +299,32 @@ class _Reader:
         return ""
 
     def _complete_positions(self) -> None:
-        self.counts_from_zero |= any(plain["start"] == 0 for plain in self.layout.fields)
+        self.layout.counts_from_zero |= any(plain["start"] == 0 for plain in self.layout.fields)
         next_starts: dict[str | None, int] = {}
         for plain in self.layout.fields:
             if plain["start"] is None:
                 plain["start"] = next_starts.get(plain.get("record_type"), 1)
                 self.layout.remarks.insert(0, "A field without a start follows directly on the one above it.")
-            elif self.counts_from_zero:
+            elif self.layout.counts_from_zero:
                 plain["start"] += 1
                 self.layout.remarks.insert(0, "The sheet counts from 0, so each start is 1 higher here.")
             if plain["length"] is None and self.has_ranges:
                 plain["length"] = 1
             next_starts[plain.get("record_type")] = plain["start"] + (plain["length"] or 0)
+
+
+def _describe_groups(fields: list[dict[str, Any]]) -> list[str]:
+    """Indentation doesn't survive pasting, so only the lengths can hint at a group above its parts."""
+    names = []
+    for index, plain in enumerate(fields):
+        sums = list(accumulate(part["length"] or 0 for part in fields[index + 1 : index + 1 + MAX_PARTS]))
+        if plain["start"] is None and plain["length"] in sums[1:]:
+            names.append(plain["name"][:80])
+    if not names:
+        return []
+    return [
+        f"{', '.join(names[:5])} may only group the next fields, whose lengths add up to it. If so, paste without it."
+    ]
 
 
 def _read_numbers(cells: dict[str, str]) -> dict[str, int]:
@@ -305,7 +335,8 @@ def _parse_number(text: str, field_name: str) -> int | None:
     if not text.strip():
         return None
     match = _NUMBER.fullmatch(unicodedata.normalize("NFKC", text).strip())
-    if match is None:
+    # Normalizing makes a digit of a footnote's mark.
+    if match is None or any(sign.isnumeric() and not sign.isdecimal() for sign in text):
         raise UnreadableText(
             f"“{text[:40]}” in the row of {field_name} is not a position or a length. Write a whole number."
         )

@@ -241,3 +241,51 @@ def test_a_title_names_the_record_type_of_a_few_later_fields():
         ("Detail", "N"),
         ("File Control (9)", "N"),
     ]
+
+
+@pytest.mark.parametrize("end", ["16¹", "16₁", "16①", "1½", "16<sup>1</sup>"])
+def test_a_footnote_is_no_digit_of_a_position(end):
+    rows = "<tr><th>Name<th>From<th>To<tr><td>Kind<td>1<td>7<tr><td>Count<td>8<td>"
+    assert "not a position" in ask(f"<!--clipboard--><table>{rows}{end}</table>").message
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("order", [1, -1])
+def test_the_parts_of_a_record_keep_their_fields_of_the_same_name(catalog, ann, order):
+    start(ann, "files")
+    for rows in ["Kind;1;2\nDate;3;8\nAmount;11;10", "Date;21;8\nAmount;29;10\nKind;39;2"][::order]:
+        paste(ann, f"Name;Start;Length\n{rows}")
+    assert [position for _, position, _ in list_fields()] == [1, 3, 11, 21, 29, 39]
+
+
+@pytest.mark.slow
+def test_a_shorter_version_moves_its_last_field(catalog, ann):
+    start(ann, "files")
+    paste(ann, "Name;Start;Length\nKind;1;2\nDate;3;8\nCode;11;2")
+    paste(ann, "Name;Start;Length\nKind;1;2\nDate;3;6\nCode;9;2")
+    assert list_fields() == [("Kind", 1, 2), ("Date", 3, 6), ("Code", 9, 2)]
+
+
+@pytest.mark.slow
+def test_a_further_part_that_may_count_from_zero_asks(catalog, ann):
+    start(ann, "files")
+    paste(ann, "Name;Position\nKind;0-1\nDate;2-9")
+    assert "counted from 0" in paste(ann, "Name;Position\nAmount;10-19").text
+    assert list_fields() == [("Kind", 1, 2), ("Date", 3, 8)]
+
+
+@pytest.mark.parametrize("numbers", [("2.1", "2.2"), ("2a", "2b"), ("2-01", "2-02")])
+def test_a_numbered_group_without_a_start_is_asked_for(numbers):
+    sheet = "No;Name;Length\n1;Kind;2\n2;Account;20\n{};Bank;8\n{};Number;12\n3;Amount;9".format(*numbers)
+    fields = read_sheet(sheet, fill_in(ask(sheet)) | {"paste-row-2": "skip"}).fields
+    assert [field["start"] for field in fields] == [1, 3, 11, 23]
+
+
+def test_a_possible_group_without_a_start_is_named():
+    remarks = read_sheet("Name\tLength\nKind\t2\nAccount\t20\n  Bank\t8\n  Number\t12").remarks
+    assert "Account may only group the next fields" in " ".join(remarks)
+
+
+def test_the_marks_of_markdown_are_no_part_of_a_name():
+    fields = read_sheet("| Name | Length |\n|--|--|\n| **Kind** | 2 |\n| `Date` | **8** |").fields
+    assert [(field["name"], field["length"]) for field in fields] == [("Kind", 2), ("Date", 8)]
