@@ -3,6 +3,7 @@
 import contextlib
 from dataclasses import dataclass, field
 from datetime import datetime
+from itertools import pairwise
 from typing import NamedTuple
 
 from registry.design.definitions import business_days, due_times, files
@@ -39,10 +40,15 @@ def build_preview(timing: Timing, now: datetime) -> Preview:
     preview.run_zone = timetable.zone_name if timetable.run_zone == timetable.zone else timetable.run_zone.key
     if runs:
         preview.deadline_zone = timetable.zone_name
-        preview.remarks = _list_remarks(timetable, runs)
+        preview.remarks = _list_remarks(timetable, timetable.list_runs(now, now + 7 * due_times.DAY))
     elif timing.deadline and timing.schedule:
         preview.remarks = [f"Late files won't be noticed. {timetable.obstacle or due_times.NO_FURTHER_RUN}."]
     return preview
+
+
+def _share_names(timetable: Timetable, runs: list[Run]) -> bool:
+    names = (timetable.write_name(run.scheduled_at) for run in runs)
+    return any(name == next_name for name, next_name in pairwise(names))
 
 
 def _list_remarks(timetable: Timetable, runs: list[Run]) -> list[str]:
@@ -52,9 +58,10 @@ def _list_remarks(timetable: Timetable, runs: list[Run]) -> list[str]:
         remarks.append("The deadline is before the scheduled time, so the file would be late.")
     if timetable.skips_runs:
         remarks.append("Only the first file of each day is checked.")
-    names = {timetable.write_name(run.scheduled_at) for run in runs}
-    if len(names) < len(runs) and files.has_only_dates(timing.file_pattern):
+    if files.has_only_dates(timing.file_pattern) and _share_names(timetable, runs):
         remarks.append("Several runs have the same name, and a dated name counts once.")
+    if not timing.date_in_name and files.has_date(timing.file_pattern):
+        remarks.append("Any new file counts, whatever date its name has.")
     if calendar:
         remarks.append(f"Holidays: {business_days.describe_calendar(calendar)}.")
     elif timetable.schedule.skips_holidays or (timetable.rule.shift and timetable.rule.shift.unit != "day"):

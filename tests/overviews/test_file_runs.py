@@ -2,12 +2,14 @@
 
 import random
 import re
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from django.db import connection
 from django.utils import timezone
 
+from registry.design.definitions.due_times import Timing
+from registry.document.next_runs import build_preview
 from registry.models import Event, FileExcuse, FileRun, Integration, Person, Release, SyntheticCheck, System
 from registry.outgoing.probes.folders import Listing
 from registry.services.file_deliveries import excuses, recording, settling
@@ -274,3 +276,30 @@ def test_a_waiting_run_keeps_its_deadline_if_the_new_one_has_passed(clearing, ho
         clearing.report()
     clearing.go_to(2, 8)
     assert list_outcomes() == ["in_time", outcome]
+
+
+@pytest.mark.parametrize(("day", "clock", "has_doubt"), [(1, "1200", False), (1, "0800", True), (-9, "1200", True)])
+def test_a_file_that_counts_by_its_arrival_says_that_its_name_is_another_runs(clearing, day, clock, has_doubt):
+    clearing.release(**THRICE, file_pattern="s-%Y-%m-%d-%H%M.csv")
+    clearing.go_to(1, 12.5)
+    assert clearing.report(file_name=f"s-{name_day(clearing, day)}-{clock}.csv").status_code == 200
+    assert ("name has another date or time" in clearing.read()) == has_doubt
+    assert "Any new file counts, whatever date its name has." in clearing.read("design/")
+
+
+@pytest.mark.parametrize("pattern", ["s-{date}.csv", "s-YYYYMMDD.csv"])
+@pytest.mark.parametrize("day", range(7))
+def test_runs_with_one_name_are_announced_on_every_day_of_the_week(pattern, day):
+    timing = Timing("daily at 02:00", "04:00 UTC", date_in_name="the previous business day", file_pattern=pattern)
+    remarks = build_preview(timing, datetime(2027, 1, 3 + day, 12, tzinfo=UTC)).remarks
+    assert "Several runs have the same name, and a dated name counts once." in remarks
+
+
+def test_a_name_that_counted_for_an_earlier_run_is_not_denied(clearing):
+    clearing.release(**THRICE, date_in_name="the same day")
+    for hour in (8.1, 12.1):
+        clearing.go_to(1, hour)
+        clearing.report(file_name=f"clearing-{name_day(clearing, 1)}.dat")
+    clearing.go_to(1, 14)
+    assert f"No new file dated {name_day(clearing, 1)} was reported" in clearing.read()
+    assert "omit" not in clearing.report(file_name="other.dat").text

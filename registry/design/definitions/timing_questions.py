@@ -85,6 +85,6 @@ def _ask_for_files(timetable: Timetable) -> Iterator[Question]:
     if is_unclear and not timing.file_expected:
         choices = {"A file each run": "each_run", "A file each day": "each_day"}
         yield Question("What should be checked?", "file_expected", choices)
-    elif timetable.rule.shift and not timing.date_in_name and files.has_date(timing.file_pattern):
-        dates = ("the same day", "the previous business day", "the next business day")
-        yield _ask("Several files can be due at once. Which date does a run's file name have?", "date_in_name", dates)
+    elif not timing.date_in_name and files.has_date(timing.file_pattern):
+        dates = ("the same day", "the previous day", "the previous business day", "the next business day")
+        yield _ask("To match files by name: which date does a run's file name have?", "date_in_name", dates)

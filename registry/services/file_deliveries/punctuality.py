@@ -147,15 +147,24 @@ class FileHistory:
             return Outcome.AWAITED
         return Outcome.MISSING if run.is_watched else Outcome.NOT_WATCHED
 
+    def _has_other_name(self, run: FileRun) -> bool:
+        """Whether it only counts for this run because of when it arrived."""
+        stamp = files.read_date(run.file_pattern, PureWindowsPath(run.file_name).name)
+        local_time = f"{run.scheduled_at.astimezone(self.terms.timetable.run_zone):%FT%R}"
+        return not run.name_time and not _fits(local_time, stamp, _list_naming_letters(stamp))
+
     def describe(self, run: FileRun) -> str:
         due = self.terms.timetable.format_time(run.due_at)
         if run.outcome == Outcome.EXCUSED:
             return f"The file for {due} is excused"
         if run.arrived_at:
-            return f"The file for {due} arrived {describe_margin(run)}"
+            doubt = ", but its name has another date or time" if self._has_other_name(run) else ""
+            return f"The file for {due} arrived {describe_margin(run)}{doubt}"
         if run.is_missed:
             dated = f" dated {run.name_time[:10]}" if run.name_time else ""
-            return f"No file{dated} was {'reported' if self.feed.reported_since else 'seen'} for {due}"
+            dates = [other.name_time[:10] for other in self.passed_runs if other.name_time]
+            new = "new " if dates.count(run.name_time[:10]) > 1 else ""
+            return f"No {new}file{dated} was {'reported' if self.feed.reported_since else 'seen'} for {due}"
         if run.outcome == Outcome.AWAITED:
             return f"The first file is due on {due}"
         return f"It isn't known whether a file came by {due}"
@@ -179,15 +188,19 @@ def _choose_run(runs: list[FileRun], arrival: Arrival, pattern: str) -> FileRun 
 
 
 def _select_by_name(runs: list[FileRun], stamp: dict[str, str]) -> list[FileRun]:
-    def select(among: list[FileRun], letters: set[str]) -> list[FileRun]:
-        form = " ".join(f"%{letter}" for letter in letters)
-        stated = " ".join(stamp[letter] for letter in letters)
-        return [run for run in among if _format_name_time(run.name_time, form) == stated.lower()]
+    of_day = [run for run in runs if stamp and _fits(run.name_time, stamp, stamp.keys() - "HMS")]
+    return [run for run in of_day if _fits(run.name_time, stamp, _list_naming_letters(stamp))] or of_day
 
-    of_day = select(runs, stamp.keys() - "HMS") if stamp else []
-    # A time with seconds says when the file was written. A round one names its run.
-    names_run = "H" in stamp and stamp.get("S", "00") == "00"
-    return (select(of_day, stamp.keys() & "HM") if names_run else []) or of_day
+
+def _list_naming_letters(stamp: dict[str, str]) -> set[str]:
+    """A time with seconds says when the file was written. A round one names its run."""
+    is_round = "H" in stamp and stamp.get("S", "00") == "00"
+    return stamp.keys() - ("S" if is_round else "HMS")
+
+
+def _fits(name_time: str, stamp: dict[str, str], letters: set[str]) -> bool:
+    form = " ".join(f"%{letter}" for letter in letters)
+    return _format_name_time(name_time, form) == " ".join(stamp[letter] for letter in letters).lower()
 
 
 @lru_cache(maxsize=4_096)

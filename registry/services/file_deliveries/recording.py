@@ -79,11 +79,9 @@ def report(
         and patterns
         and not any(fnmatchcase(PureWindowsPath(name).name, read_pattern(text).glob) for text in patterns)
     ):
-        validator.add_error(
-            "file_name",
-            f"doesn't fit {patterns[0]}",
-            "Report a file that matches the signed pattern, or omit the name.",
-        )
+        needs_name = any(own.definition.date_in_name for own in contracts if own.name == contract)
+        fix = f"Report a file that matches the signed pattern{'' if needs_name else ', or omit the name'}."
+        validator.add_error("file_name", f"doesn't fit {patterns[0]}", fix)
     validator.raise_if_invalid()
     feed = _lock_feed(integration.pk, environment.pk, contract)
     feed.reported_since = feed.reported_since or now
