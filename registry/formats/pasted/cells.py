@@ -18,7 +18,7 @@ _DELIMITERS = {"tabs": "\t", "bars": "|", "semicolons": ";", "commas": ","}
 _RULE = re.compile(r"[\s|:+]*+[-=_]{2}[\s|:+=_-]*|\|[\s|:-]*")
 _PHRASE = re.compile(r'(?:"\w+ +"|\d {1,3}[-–] {1,3}(?=\d)|\S| (?=\S)(?<=\S ))+')
 """Words with single spaces between them. A quoted word may be padded, and so may a range, as in `7 -  9`."""
-_MARKED_CELL = re.compile(r"^\s*(`|\*\*)([^`*]+)\1\s*$")
+_MARKED_CELL = re.compile(r"^\s*(`|\*\*)((?:(?!\1).)+)\1\s*$")
 _NUMBER = re.compile(r"(?<!\S)\d[\d.–-]*(?!\S)")
 
 
