@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from registry.design.alerts.routes import plan_alerts
 from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
+from registry.design.quantities.plurals import format_count
 from registry.models import Alert, Release
 from registry.models.monitoring import history, minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
@@ -145,9 +146,8 @@ def _roll_back(alert: Alert) -> Release | None:
         return None
     if timezone.now() - suspicion.release.released_at > SUSPICION_WINDOW:
         return None
-    reason = (
-        f"{alert.name} started {suspicion.count_minutes_until(alert)} minutes after release {suspicion.release.number}."
-    )[:500]
+    delay = format_count(suspicion.count_minutes_until(alert), "minute")
+    reason = f"{alert.name} started {delay} after release {suspicion.release.number}."[:500]
     before = suspicion.before
     step = Step(
         action=Action.ROLL_BACK,
