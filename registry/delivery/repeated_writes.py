@@ -8,6 +8,7 @@ from registry.design.record import DesignRecord, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies
 from registry.design.record.policy import EnvironmentPolicy, OperationPolicy, Policy
+from registry.design.record.retried_failures import find_retried
 from registry.design.streams import is_stream, list_streams
 
 from .operations import list_routes
@@ -100,7 +101,7 @@ def _describe_attempts(contract: Contract, environment: str) -> str:
     for name, operation, own_policy in writes:
         retry = common.for_operation(own_policy).retry
         call = repeats.build_call(contract, operation, own_policy)
-        if not retry.max_retries or not repeats.retries_doubtful_failures(contract, retry):
+        if not retry.max_retries or not find_retried(contract, retry).may_follow_work:
             continue
         if repeats.is_repeated(call):
             by_sdks[retry.max_retries + 1].append(name)

@@ -9,10 +9,12 @@ from registry.design.quantities.plurals import format_count
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_ms
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, OperationPolicy, Policy, RateLimit
+from registry.design.record.retried_failures import find_retried, name_statuses
 
 from .counted_calls import CountedCalls
 from .differences import TIMEOUTS
 
+Side = tuple[Contract, Policy]
 _TIMEOUTS = {("timeouts", "connect_ms"): "connect", **TIMEOUTS}
 _LIMITS = {
     "requests_per_minute": "limit per minute",
@@ -141,10 +143,10 @@ class LowerLimit(Change):
 
 def list_changes(old: Contract, new: Contract, environment: str) -> list[Change]:
     before, after = old.policy.for_environment(environment), new.policy.for_environment(environment)
-    changes = list(_compare_calls(before, after, applies_to_all=not after.operations))
-    inherited = list(_compare_calls(before, after, applies_to_all=False))
+    changes = list(_compare_calls((old, before), (new, after), applies_to_all=not after.operations))
+    inherited = list(_compare_calls((old, before), (new, after), applies_to_all=False))
     for name in dict.fromkeys(own.operation for own in (*after.operations, *before.operations)):
-        for change in _compare_calls(_narrow(before, name), _narrow(after, name), applies_to_all=False):
+        for change in _compare_calls((old, _narrow(before, name)), (new, _narrow(after, name)), applies_to_all=False):
             if change not in inherited:
                 changes.append(replace(change, title=f"{change.title} for {name}"))
     if before.retry.max_retries and _is_lower(after.retry_budget.share_percent, before.retry_budget.share_percent):
@@ -161,7 +163,12 @@ def _is_lower(new: int | None, old: int | None) -> bool:
     return (new or math.inf) < (old or math.inf)
 
 
-def _compare_calls(before: Policy, after: Policy, *, applies_to_all: bool) -> Iterator[Change]:
+def _compare_calls(old: Side, new: Side, *, applies_to_all: bool) -> Iterator[Change]:
+    yield from _compare_timeouts(old[1], new[1], applies_to_all=applies_to_all)
+    yield from _compare_retries(old, new)
+
+
+def _compare_timeouts(before: Policy, after: Policy, *, applies_to_all: bool) -> Iterator[Change]:
     for (part, name), label in _TIMEOUTS.items():
         old_ms, new_ms = getattr(getattr(before, part), name), getattr(getattr(after, part), name)
         if old_ms == new_ms:
@@ -190,11 +197,15 @@ def _compare_calls(before: Policy, after: Policy, *, applies_to_all: bool) -> It
             )
         else:
             yield LongerTimeout(f"No {label} timeout", old_ms)
-    old, new = before.retry, after.retry
+
+
+def _compare_retries(old_side: Side, new_side: Side) -> Iterator[Change]:
+    old, new = old_side[1].retry, new_side[1].retry
     if not old.max_retries:
         return
-    dropped = [f"status {status}" for status in old.retry_on_statuses if status not in new.retry_on_statuses]
-    if old.retry_on_network_errors and not new.retry_on_network_errors:
+    before, after = find_retried(old_side[0], old), find_retried(new_side[0], new)
+    dropped = [f"status {name}" for name in name_statuses(old_side[0], before.statuses - after.statuses)]
+    if before.has_network_errors and not after.has_network_errors:
         dropped.append("a network error")
     if (new.max_retries or 0) < old.max_retries:
         yield FewerRetries("Fewer retries", 0 if dropped else new.max_retries or 0)

@@ -7,14 +7,14 @@ from operator import attrgetter
 from ..record.contracts import Contract
 from ..record.durations import format_ms, format_seconds
 from ..record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies, narrow_to_operation
-from ..record.policy import OperationPolicy, Policy, Retry
-from ..record.repeats import UNSAFE_METHODS, build_call, is_repeated_by_files, retries_doubtful_failures
+from ..record.policy import LIMITS_BY_ACTION, OperationPolicy, Policy
+from ..record.repeats import UNSAFE_METHODS, build_call, is_repeated_by_files
+from ..record.retried_failures import find_retried, name_statuses
 from ..streams import has_only_streams
 from .consequence import (
     Consequence,
     Verdict,
     compare_choice,
-    compare_lists,
     compare_problem,
     compare_quantity,
     format_integer,
@@ -138,7 +138,7 @@ class Side:
         retry, contract = self.policy.retry, self.contract
         if contract.reads_graphql:
             return False
-        if contract.idempotency_header or not (retry.max_retries and retries_doubtful_failures(contract, retry)):
+        if contract.idempotency_header or not (retry.max_retries and find_retried(contract, retry).may_follow_work):
             return False
         writes = [operation for operation in list_ordinary_operations(contract) if operation.method in UNSAFE_METHODS]
         return any(is_repeated_by_files(build_call(contract, write), is_reads_only=False) for write in writes)
@@ -180,7 +180,8 @@ def assess_policy(old: Side, new: Side, name: str, path: str) -> Iterator[Conseq
             environment: (measure.compute(before), measure.compute(after))
             for environment, (before, after) in sides.items()
         }
-        yield from _assess_measure(measure, values, name, f"{path}.policy.{measure.at}")
+        for environment, consequence in _assess_measure(measure, values, name, f"{path}.policy.{measure.at}"):
+            yield replace(consequence, qualifier=_qualify(measure, sides[environment][1].policy))
     everywhere = list(_assess_behavior(*sides[""], f"{path}.policy"))
     for environment, (old_side, new_side) in sides.items():
         for consequence in _assess_behavior(old_side, new_side, f"{path}.policy"):
@@ -246,17 +247,34 @@ def _format_subject(name: str, environment: str) -> str:
 Values = tuple[float | None, float | None]
 
 
-def _assess_measure(measure: Measure, values: dict[str, Values], name: str, path: str) -> Iterator[Consequence]:
+def _qualify(measure: Measure, policy: Policy) -> str:
+    """Say whose calls a limit counts."""
+    part, _, field = measure.at.partition(".")
+    if part == "rate_limit" and not field:
+        return "if a proxy retries, since the SDKs count retries in the limit"
+    if field not in LIMITS_BY_ACTION.values():
+        return ""
+    if policy.rate_limit.shared_by_instances:
+        return "for all instances together"
+    return "for each process since its start" if field == "daily_quota" else "for each process"
+
+
+def _assess_measure(
+    measure: Measure, values: dict[str, Values], name: str, path: str
+) -> Iterator[tuple[str, Consequence]]:
+    """Yield each effect with its environment."""
     common = values[""]
     for environment, (old, new) in values.items():
         about = _format_subject(name, environment)
         if environment and (old, new) == common:
             continue
         if old == new and new is not None and common[0] != common[1]:
-            yield Consequence(about, measure.what, after=f"{format_number(new, measure.show)} as before", path=path)
-        yield from compare_quantity(
+            after = f"{format_number(new, measure.show)} as before"
+            yield environment, Consequence(about, measure.what, after=after, path=path)
+        for consequence in compare_quantity(
             about, measure.what, old, new, formatter=measure.show, path=path, if_higher=measure.more_is
-        )
+        ):
+            yield environment, consequence
 
 
 # --- what is no number ------------------------------------------------------------------------------------------------
@@ -281,16 +299,17 @@ def _assess_behavior(old: Side, new: Side, path: str) -> Iterator[Consequence]:
         "calls within the promised p99 no longer time out",
         f"{path}.timeouts",
     )
-    yield from _assess_retries(old.policy.retry, new.policy.retry, f"{path}.retry")
+    yield from _assess_retries(old, new, f"{path}.retry")
     for field, what in _LIMITS.items():
         before, after = getattr(old.policy.rate_limit, field), getattr(new.policy.rate_limit, field)
         yield from compare_choice("", what, before, after, path=f"{path}.rate_limit.{field}")
 
 
-def _assess_retries(old: Retry, new: Retry, retry_path: str) -> Iterator[Consequence]:
-    statuses = old.retry_on_statuses, new.retry_on_statuses
-    path = f"{retry_path}.retry_on_statuses"
-    yield from compare_lists("", "now tried again after", "no longer tried again after", *statuses, path=path)
-    flags = old.retry_on_network_errors, new.retry_on_network_errors
+def _assess_retries(old: Side, new: Side, retry_path: str) -> Iterator[Consequence]:
+    before, after = (find_retried(side.contract, side.policy.retry).statuses for side in (old, new))
+    for what, statuses in (("now tried again after", after - before), ("no longer tried again after", before - after)):
+        if new.policy.retry.max_retries and (names := name_statuses(new.contract, statuses)):
+            yield Consequence("", f"{what} {', '.join(names)}", path=f"{retry_path}.retry_on_statuses")
+    flags = old.policy.retry.retry_on_network_errors, new.policy.retry.retry_on_network_errors
     path = f"{retry_path}.retry_on_network_errors"
     yield from compare_choice("", "tried again after network errors", *flags, path=path)

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from ..record import base, labels
@@ -50,10 +50,12 @@ class Consequence:
     note: str = ""
     path: str = ""
     """The field or item that caused the effect."""
+    qualifier: str = field(default="", compare=False)
+    """What exactly it covers, for people."""
 
     @property
     def label(self) -> str:
-        return _LABELS.get(self.what, self.what)
+        return ", ".join(filter(None, (_LABELS.get(self.what, self.what), self.qualifier)))
 
     def describe(self) -> str:
         """Return the sentence for pages and mails."""

@@ -23,7 +23,7 @@ from .base import (
 from .classification import Classification
 from .columns import MAX_COLUMNS, Column
 from .deadlines import Deadline, NameDate
-from .error_rows import ErrorRow, choose_rows
+from .error_rows import ErrorRow, choose_rows, find_row
 from .meanings import (
     BREAKS_ACCESS,
     BREAKS_READERS,
@@ -447,6 +447,5 @@ class Contract(Part):
         return choose_rows(self.errors, self.policy.retry.retry_on_statuses)
 
     def find_error_row(self, status: int) -> ErrorRow | None:
-        """Return the row of the error table that applies to `status`. Exact rows take precedence over ranges."""
-        rows = [row for row in self.applied_errors if row.covers(status)]
-        return min(rows, key=lambda row: row.status != str(status), default=None)
+        """Return the row of the error table that applies to `status`."""
+        return find_row(self.applied_errors, status)

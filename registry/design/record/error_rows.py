@@ -63,6 +63,16 @@ class ErrorRow(Part):
             return low.isdigit() and int(low) <= status <= int(high)
         return text == str(status) or (text.endswith("xx") and text[0] == str(status)[0])
 
+    def list_error_statuses(self) -> list[int]:
+        if self.status and self.status.isdigit():
+            return [int(self.status)] if int(self.status) >= 400 else []
+        return list(filter(self.covers, range(400, 600)))
+
+
+def find_row(rows: tuple[ErrorRow, ...], status: int) -> ErrorRow | None:
+    """Exact rows take precedence over ranges."""
+    return min((row for row in rows if row.covers(status)), key=lambda row: row.status != str(status), default=None)
+
 
 def choose_rows(rows: tuple[ErrorRow, ...], retried_statuses: tuple[int, ...]) -> tuple[ErrorRow, ...]:
     by_status: dict[str | int, list[ErrorRow]] = defaultdict(list)

@@ -88,7 +88,7 @@ class Retry(Backoff):
     max_retries: Integer | None = optional_field(3, ge=0, le=10)
     """Retries after the first attempt. 0 turns retries off."""
     retry_on_statuses: tuple[Status, ...] = list_field([500, 502, 503, 429])
-    """HTTP statuses that are retried."""
+    """HTTP statuses that are retried, unless the error table says otherwise."""
     retry_on_network_errors: YesNo | None = optional_field(True)
     """Whether refused or broken connections and timeouts are retried."""
     strategy: Strategy | None = optional_field("exponential")
@@ -180,6 +180,14 @@ class RateLimit(Part):
     """The limit enforced by the provider, including retries."""
     provider_limit_is_shared: YesNo | None = optional_field(True)
     """Yes if all consumers share the provider's limit, no if each has its own."""
+
+    @property
+    def has_limit(self) -> bool:
+        return any(getattr(self, name) for name in LIMITS_BY_ACTION.values())
+
+    @property
+    def may_wait(self) -> bool:
+        return any(getattr(self, action) == "wait" for action in LIMITS_BY_ACTION)
 
 
 class Timeouts(Part):

@@ -3,13 +3,12 @@
 from dataclasses import dataclass
 
 from .contracts import Contract, Operation
-from .error_rows import ASK_FOR_RETRY, FORBID_RETRY
 from .operation_policies import list_ordinary_operations, list_own_policies, normalize_path
-from .policy import OperationPolicy, Retry
+from .policy import OperationPolicy
+from .retried_failures import find_retried
 
 READS = ("GET", "HEAD", "OPTIONS")
 UNSAFE_METHODS = ("POST", "PATCH")
-_NOT_RETRIED = (*FORBID_RETRY, "refresh_credentials_and_retry_once")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -82,35 +81,6 @@ def lists_only_reads(contract: Contract) -> bool:
     return all(operation.method in READS for operation in contract.operations)
 
 
-def retries_refusals(contract: Contract, retry: Retry) -> bool:
-    """Whether a call is retried after "too many requests", which is safe for every call."""
-    row = contract.find_error_row(429)
-    if contract.protocol == "grpc":
-        row = next((row for row in contract.applied_errors if row.status == "RESOURCE_EXHAUSTED"), row)
-    if row and row.action in (*ASK_FOR_RETRY, *_NOT_RETRIED):
-        return row.action in ASK_FOR_RETRY
-    return 429 in retry.retry_on_statuses
-
-
-def retries_any_failure(contract: Contract, retry: Retry) -> bool:
-    if retry.retry_on_network_errors or any(row.action in ASK_FOR_RETRY for row in contract.applied_errors):
-        return True
-    for status in retry.retry_on_statuses:
-        row = contract.find_error_row(status)
-        if row is None or row.action not in _NOT_RETRIED:
-            return True
-    return False
-
-
-def retries_doubtful_failures(contract: Contract, retry: Retry) -> bool:
-    """Whether a failure is retried after which the call may have been carried out."""
-    rows = tuple(row for row in contract.applied_errors if row.status not in ("429", "RESOURCE_EXHAUSTED"))
-    statuses = tuple(status for status in retry.retry_on_statuses if status != 429)
-    return retries_any_failure(
-        contract.model_copy(update={"errors": rows}), retry.model_copy(update={"retry_on_statuses": statuses})
-    )
-
-
 def repeats_mutations_by_accident(contract: Contract) -> bool:
     """Whether the answer for one GraphQL operation makes the SDKs repeat all others, which share its path.
 
@@ -150,4 +120,4 @@ def _may_receive_mutations(contract: Contract, operation: Operation) -> bool:
 def _retries_anywhere(contract: Contract, own_policy: OperationPolicy) -> bool:
     environments = ["", *(own.environment or "" for own in contract.policy.environments)]
     retries = (contract.policy.for_environment(name).for_operation(own_policy).retry for name in environments)
-    return any(retry.max_retries and retries_doubtful_failures(contract, retry) for retry in retries)
+    return any(retry.max_retries and find_retried(contract, retry).may_follow_work for retry in retries)

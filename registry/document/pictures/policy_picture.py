@@ -11,6 +11,7 @@ from registry.design.record.contracts import Contract, Operation
 from registry.design.record.durations import format_ms
 from registry.design.record.operation_policies import find_operation, list_ordinary_operations, list_own_policies
 from registry.design.record.policy import OperationPolicy, Policy, Retry
+from registry.design.record.retried_failures import TOO_MANY_REQUESTS, find_retried
 from registry.design.streams import has_only_streams, is_stream, list_streams
 from registry.support.shortening import shorten
 
@@ -238,14 +239,15 @@ def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
         return ""
     if retry.max_retries is None:
         return " No number of retries is stated, so the SDKs make none."
-    if not repeats.retries_any_failure(contract, retry):
+    retried = find_retried(contract, retry)
+    if retried.is_empty:
         return " No kind of failure is named for retries."
     if calls.is_repeatable or _retries_only_refusals(contract, retry):
         return ""
     exceptions = []
-    if repeats.retries_refusals(contract, retry):
+    if TOO_MANY_REQUESTS in retried.statuses:
         exceptions.append("answers “too many requests”")
-    if retry.retry_on_network_errors and contract.protocol != "grpc":
+    if retried.has_network_errors:
         exceptions.append("can't be reached")
     if not exceptions:
         return " It isn't known to be safe to repeat, so the SDKs don't retry it."
@@ -255,8 +257,8 @@ def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
 
 def _retries_only_refusals(contract: Contract, retry: Retry) -> bool:
     """Whether only 429 is retried. In that case, it doesn't matter whether a call is safe to repeat."""
-    is_only_status = retry.retry_on_statuses == (429,) and not retry.retry_on_network_errors
-    return is_only_status and repeats.retries_refusals(contract, retry)
+    retried = find_retried(contract, retry)
+    return not retried.is_empty and not retried.may_follow_work
 
 
 def _get_attempt_ms(policy: Policy) -> int | None:

@@ -282,9 +282,10 @@ def check_fail_fast(scope: Scope[Retry]) -> RuleResults:
         yield "retry_on_statuses", message, "Ignore this if it is intended, or remove them from the list."
 
 
-@rule("retry-promised", Severity.WARNING, "The error table promises a retry that never happens", on=Retry)
+@rule("retry-promised", Severity.WARNING, "The error table asks for a retry that the policy lacks", on=Retry)
 def check_promised_retry(scope: Scope[Retry]) -> RuleResults:
-    """An error is only retried if its status is in the retry list and max retries is above 0.
+    """The SDKs retry what the error table asks for, even if the retry list lacks it. Generated files only follow the
+    list. With max retries 0, nothing is retried.
 
     Bad: 500 retry with back-off in the error table, retry list 502, 503. Good: retry list 500, 502, 503.
 

@@ -74,11 +74,12 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {f"{POLICY}.retry.retry_on_statuses": [429, 500, 504], f"{POLICY}.retry.retry_on_network_errors": False},
-        [
-            "neutral: payments-api: now tried again after 504",
-            "neutral: payments-api: no longer tried again after 502, 503",
-            "neutral: payments-api: tried again after network errors yes → no",
-        ],
+        # The error table retries 5xx, whatever the list has.
+        ["neutral: payments-api: tried again after network errors yes → no"],
+    ),
+    (
+        {f"{POLICY}.retry.retry_on_statuses": [408, 429, 500]},
+        ["neutral: payments-api: now tried again after 408"],
     ),
     (
         {"contracts.0.idempotent": False},
@@ -112,6 +113,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {"contracts.0.errors.4": {"status": "500-503", "action": "fail_fast"}},
         [
+            "neutral: payments-api: no longer tried again after 501, 504–599",
             "neutral: payments-api: on 500–503 the consumer will Retry with back-off → Fail fast (circuit breaker)",
             "neutral: payments-api: on 504–599 the consumer will Retry with back-off → not stated",
         ],
