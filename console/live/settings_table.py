@@ -59,7 +59,7 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
         scalars = {key: setting for key, setting in topic.items() if key != "retry"}
         groups = [_build_group("Topic", scalars, scalars)]
         if retry := topic.get("retry"):
-            groups.append(_build_policy_group("Retry", "retry", retry, retry))
+            groups.append(_build_policy_group("Retry", "retry", retry, retry, {}))
         blocks.append(Block(name, groups, []))
     if tracing := served.get("tracing"):
         blocks.append(Block("", [], [_build_group("Tracing", tracing, tracing)]))
@@ -69,14 +69,16 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
 def _iter_policy_groups(contract: Settings, designed: Settings) -> Iterator[Group]:
     for key in dict.fromkeys(("timeouts", *LIVE_PARTS)):
         if contract.get(key) or designed.get(key):
-            yield _build_policy_group(labels.format_field(key), key, contract.get(key, {}), designed.get(key, {}))
+            yield _build_policy_group(
+                labels.format_field(key), key, contract.get(key, {}), designed.get(key, {}), contract
+            )
     designed_operations = {_identify(operation): operation for operation in list_served_operations(designed)}
     for operation in list_served_operations(contract):
         designed_operation = designed_operations.get(_identify(operation), {})
         for key in OPERATION_PARTS:
             if part := operation.get(key):
                 title = f"{operation.get('name') or operation['path']}: {labels.format_field(key).lower()}"
-                yield _build_policy_group(title, key, part, designed_operation.get(key, {}))
+                yield _build_policy_group(title, key, part, designed_operation.get(key, {}), contract)
 
 
 def _identify(operation: Settings) -> tuple[str | None, ...]:
@@ -98,8 +100,8 @@ def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
         yield Group("Errors", tuple(_build_error_value(row) for row in contract["errors"]))
 
 
-def _build_policy_group(title: str, key: str, part: Settings, designed: Settings) -> Group:
-    sentences, stated_names = write_sentences(key, part)
+def _build_policy_group(title: str, key: str, part: Settings, designed: Settings, contract: Settings) -> Group:
+    sentences, stated_names = write_sentences(key, part, contract)
     values = _build_group(title, part, designed, key).values
     return Group(title, tuple(value for value in values if value.designed or value.name not in stated_names), sentences)
 

@@ -6,7 +6,9 @@ from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec
 from registry.design.quantities.plurals import join_words
 from registry.design.record.contracts import Contract
+from registry.design.record.policy import CircuitBreaker
 from registry.design.record.repeats import is_safe_by_nature
+from registry.design.record.retried_failures import find_retried, name_statuses
 from registry.design.writing.safe_to_repeat import ONLY_QUERIES
 from registry.document.nodes import Node
 from registry.document.pickers import SAFE_TO_REPEAT, Names
@@ -44,9 +46,36 @@ def explain_errors(contract: Contract) -> list[str]:
             sentences.append(
                 f"Not every {row.status} is a duplicate, so they are told to escalate instead of skipping it."
             )
+    sentences += _explain_actions(contract)
     if any(row.covers(200) for row in contract.errors):
         sentences.append("The SDKs never retry an answer with status 200. Your own code has to act on its errors.")
     return sentences
+
+
+def _explain_actions(contract: Contract) -> list[str]:
+    """Say what the actions don't cover that their names suggest."""
+    actions = {row.action for row in contract.applied_errors}
+    sentences = []
+    if "back_off_retry_after" in actions:
+        sentences.append("Retry-After only delays that call's retry.")
+    if "fail_fast" in actions and contract.policy.circuit_breaker == CircuitBreaker():
+        sentences.append("Calls only fail fast where a breaker is signed.")
+    elif "fail_fast" in actions:
+        sentences.append("Calls only fail fast once the breaker is open.")
+    if "skip_as_duplicate" in actions:
+        sentences.append("After an attempt without an answer, a duplicate isn't proof that the work was done.")
+    return [" ".join(sentences)] if sentences else []
+
+
+def format_applied_statuses(retry: Node) -> str:
+    """Return what the SDKs retry if that isn't the list, as with gRPC, or if the error table overrules it."""
+    contract = retry.contract and retry.contract.stored
+    if not (contract and contract.traits.is_call):
+        return ""
+    statuses = find_retried(contract, retry.stored).statuses
+    if contract.traits.is_http and statuses == set(retry.stored.retry_on_statuses):
+        return ""
+    return join_words(name_statuses(contract, statuses)) or ("no status" if retry.stored.retry_on_statuses else "")
 
 
 def format_waits(retry: Node) -> str:

@@ -10,13 +10,15 @@ from registry.design.alerts.routes import plan_alerts
 from registry.design.definitions import bodies, examples
 from registry.design.definitions.due_times import Timing
 from registry.design.definitions.timing_questions import list_questions
-from registry.design.record import documents
+from registry.design.record import addresses, documents
 from registry.design.record.answers import WORDS
 from registry.design.record.contracts import Definition
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.monitoring import NO_ALERTS, AlertRoute
+from registry.design.record.policy import Retry
 from registry.design.skeletons.further_metrics import list_further_metrics
+from registry.design.writing import error_table
 from registry.design.writing.new_items import choose_free_name
 from registry.document import alert_coverage, table_layouts
 from registry.document.block_form import insert_row
@@ -182,6 +184,10 @@ def repair(work: Workspace) -> None:
             if answer := question.choices.get(work.edit.text):
                 work.replace_record(documents.replace_value(record, f"{node.pointer}.{question.field}", answer))
                 return
+    if isinstance(node.stored, Retry) and node.contract and work.edit.text == error_table.FOLLOW_LIST:
+        if contract := error_table.follow_list(node.contract.stored, node.stored):
+            work.replace_record(addresses.replace(record, node.contract.address, contract))
+            return
     for finding in revisions.check_record(work.revision, record):
         if finding.repair and finding.repair.label == work.edit.text and work.root.find_nearest(finding.path) is node:
             for pointer, plain in finding.repair.values:

@@ -56,6 +56,12 @@ class ContractBlock(Block):
 
 
 class ErrorsBlock(Block):
+    def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
+        """Its actions also decide what is retried."""
+        assert node.contract
+        policy = node.contract["policy"]
+        return [node, policy["retry"], *policy["operations"], *policy["environments"]]
+
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         for row in list(node):
             _split_statuses(node, row, names)

@@ -36,6 +36,8 @@ class PolicyBlock(Block):
         assert node.contract
         policy = node.contract["policy"]
         blocks = [node, policy["retry"], policy["timeouts"], *policy["operations"], *policy["environments"]]
+        if node.spec.name == "circuit_breaker":
+            blocks.append(node.contract["errors"])
         # A GraphQL contract warns if its settings repeat mutations.
         return [*blocks, node.contract] if node.contract.stored.protocol == "graphql" else blocks
 

@@ -9,6 +9,7 @@ from django.utils.safestring import SafeString
 from registry.delivery import repeated_writes
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
+from registry.design.diff.retried import list_retry_changes
 from registry.design.record import message_retries
 from registry.design.record.contracts import BaseUrl, Contract
 from registry.design.record.events import Event
@@ -16,6 +17,7 @@ from registry.design.record.operation_policies import find_operation
 from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.streams import is_stream
+from registry.design.writing import error_table
 from registry.design.writing.new_items import METHODS_WITH_BODY
 from registry.document import alert_coverage, note_places, safety, wording
 from registry.document.blocks.listing import build_tree
@@ -38,6 +40,9 @@ register.filter("explain_errors", wording.explain_errors)
 register.filter("as_graphql", find_graphql_names)
 register.filter("has_retries", repeated_writes.has_retries)
 register.filter("applied_waits", wording.format_applied_waits)
+register.filter("applied_statuses", wording.format_applied_statuses)
+register.filter("disagreement_with", error_table.describe_disagreement)
+register.filter("can_follow", lambda contract, retry: error_table.follow_list(contract, retry) is not None)
 register.filter("waits", wording.format_waits)
 register.filter("explained_block", note_places.find_explained_block)
 register.filter("shared_headers", operation_headers.describe_shared)
@@ -45,6 +50,7 @@ register.filter("own_headers", operation_headers.describe_own)
 register.filter("shows_policy", contents.shows_policy)
 register.filter("order_of", message_retries.describe_order)
 register.simple_tag(message_retries.list_new_order_sentences)
+register.simple_tag(list_retry_changes)
 register.simple_tag(list_further_metrics)
 register.simple_tag(contents.list_interfaces)
 register.simple_tag(field_descriptions.render_descriptions, name="field_descriptions")
