@@ -23,10 +23,10 @@ from console.live.release_comparison import apply_override, compare_releases
 from console.live.releases import explain_missing_instances, warn_without_instances
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.delivery import longer_waits
+from registry.delivery import longer_waits, overridden_retries
 from registry.delivery.overrides import apply_patch, merge_patches, narrow_to_environment
 from registry.design.record.durations import format_ms
-from registry.design.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.record.policy import Policy
 from registry.document.pictures import policy_picture
 from registry.models import Environment, Integration, Override, Release
@@ -41,7 +41,7 @@ from registry.services.live.plans.state import (
     Step,
 )
 from registry.services.monitoring import effects, reported_timeouts
-from registry.support.errors import DomainError
+from registry.support.errors import DomainError, Invalid
 
 MAX_WAIT_S = 3_600
 DURATIONS_MINUTES = (15, 30, 60, 120, 240, 480)
@@ -117,6 +117,7 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
         if before.override and not form.parse_patch():
             return _extend(request, before.override, typed)
         patch = form.require_patch()
+        warnings = _check_retry_lists(before, patch)
         new_override = overrides.begin(
             integration,
             before.environment,
@@ -129,7 +130,23 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
         )
     except DomainError as error:
         return _render_form(request, integration, before, error)
+    for warning in warnings:
+        messages.warning(request, warning)
     return _confirm(request, new_override, f"{before.environment.name} is overridden")
+
+
+def _check_retry_lists(before: Release, patch: dict[str, Any]) -> list[str]:
+    """Refuse lists that the error table undoes. Return a warning for each that it undoes in part."""
+    served = narrow_to_environment(apply_override(before), before.environment.slug)
+    try:
+        overlay = apply_patch(served, before.environment.slug, patch)
+    except InvalidRecord:
+        return []  # The service names the value.
+    changes = [change for change in overridden_retries.list_changes(served, overlay) if change.disagreement]
+    if changes and overridden_retries.has_no_effect(served, overlay):
+        message = f"This would have no effect on the SDKs. {changes[0].disagreement}"
+        raise Invalid([Problem("", message, overridden_retries.ADVICE)])
+    return [f"{change.sentence} {change.disagreement} {overridden_retries.ADVICE}" for change in changes]
 
 
 @require_POST

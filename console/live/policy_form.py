@@ -14,7 +14,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Problem, Repair
 from registry.design.record.operation_policies import narrow_to_operation
-from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS, Retry
 from registry.document.fields.quantity_fields import explain_problem
 from registry.document.fields.text import format_for_control, parse_control
 from registry.document.pictures import policy_picture
@@ -105,6 +105,10 @@ class PolicyForm:
     def find_contract(self, record: DesignRecord) -> Contract | None:
         """Return the form's contract in another version."""
         return next((contract for contract in record.contracts if contract.name == self.contract.name), None)
+
+    def find_retry(self, contract: Contract) -> Retry:
+        """Return the retries that the controls stand for."""
+        return self._narrow(contract).policy.retry
 
     def format_values(self, contract: Contract) -> dict[str, str]:
         """Return what the controls would show for the contract of another version."""

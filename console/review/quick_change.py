@@ -29,6 +29,7 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS
+from registry.design.writing import error_table
 from registry.models import Environment, Integration, Override, Person, Revision
 from registry.services import coverage, real_calls
 from registry.services.accounts.identities import Identity
@@ -179,7 +180,20 @@ def _fits(revision: Revision, form: PolicyForm) -> bool:
 
 def _patch(revision: Revision, form: PolicyForm) -> DesignRecord:
     record = revisions.parse(patch_design(revision.record, form.environment.slug, form.parse_patch()))
+    if form.posted.get("follow_list") and (contract := _follow_list(record, form)):
+        contracts = tuple(contract if other.name == contract.name else other for other in record.contracts)
+        record = record.model_copy(update={"contracts": contracts})
     return documents.end_answers(record)
+
+
+def _follow_list(record: DesignRecord, form: PolicyForm) -> Contract | None:
+    contract = form.find_contract(record)
+    return contract and error_table.follow_list(contract, form.find_retry(contract))
+
+
+def _describe_disagreement(record: DesignRecord, form: PolicyForm) -> str:
+    contract = form.find_contract(record)
+    return error_table.describe_disagreement(contract, form.find_retry(contract)) if contract else ""
 
 
 def _try_patch(revision: Revision, form: PolicyForm) -> DesignRecord | None:
@@ -250,6 +264,8 @@ def _describe_change(integration: Integration, form: PolicyForm, by: Person) -> 
         "signers": signers,
         "shortages": shortages,
         "errors": [(error, form.encode_repair(error.repair)) for error in preview.errors],
+        "disagreement": _describe_disagreement(record, form),
+        "can_follow_list": _follow_list(record, form) is not None,
         "followed_timeout": form.find_followed_timeout(record),
         "may_fix": bool(shortages) and permissions.may_manage_approval_rules(by),
         "forecast": forecast,

@@ -137,7 +137,10 @@ class Company:
         return submitting.submit(draft, by=self.ann, if_match=draft.etag, change_note="Next", justifications=notes)
 
     def approve(self, slug, design=None, document=None):
-        landscape.make_signer({"author": self.ann, "approver": self.zoe})(self.submit(slug, design, document))
+        self.sign(self.submit(slug, design, document))
+
+    def sign(self, review):
+        landscape.make_signer({"author": self.ann, "approver": self.zoe})(review)
 
     def promote(self, slug):
         releases.promote(Integration.objects.get(slug=slug), self.production, by=self.zoe)

@@ -3,7 +3,9 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from registry.delivery import overridden_retries
 from registry.delivery.differences import SettingChange
+from registry.delivery.overrides import narrow_to_environment
 from registry.design.alerts.changes import list_alert_changes
 from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.design.quantities.plurals import format_count, join_words
@@ -42,6 +44,7 @@ def list_notes(plan: Plan) -> list[Note]:
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
         notes += [*_describe_cancellation(plan), *_describe_repeated_mutations(plan), *_describe_unapplied(plan)]
+        notes += _describe_retry_lists(plan)
         notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
         notes += map(describe_reverted_override, plan.reverted_overrides)
         if plan.step.action != Action.APPROVE:
@@ -68,6 +71,17 @@ def _describe_unapplied(plan: Plan) -> Iterator[Note]:
         if not contract.traits.is_call and (not plan.step.patch or contract.name in plan.step.patch["contracts"]):
             advice = "An override only takes effect where the service's own code reads the value."
             yield Note(f"No SDK applies the settings of {contract.name}.", advice)
+
+
+def _describe_retry_lists(plan: Plan) -> Iterator[Note]:
+    if plan.step.action != Action.BEGIN_OVERRIDE or plan.revision is None or plan.overlay is None:
+        return
+    designed = narrow_to_environment(plan.revision.record, plan.environment.slug)
+    if overridden_retries.has_no_effect(designed, plan.overlay):
+        yield Note("This override has no effect on the SDKs.", is_warning=True)
+    for change in overridden_retries.list_changes(designed, plan.overlay):
+        detail = change.disagreement and f"{change.disagreement} {overridden_retries.ADVICE}"
+        yield Note(change.sentence, detail, bool(detail))
 
 
 def describe_objection(plan: Plan) -> str:
@@ -132,7 +146,9 @@ def describe_losses(plan: Plan) -> Iterator[Note]:
     name = plan.environment.name
     for contract, instances in plan.lost_contracts.items():
         headline = f"This version has no contract {contract}, which is in use in {name}."
-        effect = "Those calls will fail. In the SDK's “signed” mode, they lose all settings instead."
+        effect = (
+            "Those calls will fail. In the SDK's “signed” mode, they lose all settings instead. No alert covers them."
+        )
         yield Note(headline, f"It is used by {_name_instances(instances)}. {effect}", True)
     if plan.excluded_instances:
         headline = f"This version removes a system that runs in {name}."
