@@ -35,9 +35,10 @@ class InstanceReports(APIView):
         silent. The header `X-Settings-Features` lists what the client obeys: `rollouts`, `operations`, `retry-budget`,
         `consecutive-failures`, `slow-calls`, `concurrent-calls`, `shared-limits`, `grants`, `calendar-day` and
         `graphql`.
-        With `whole-calls`, `refused-calls`, `consumer-state` and `message-retries`, the answer says whether the
-        registry takes `whole_calls`, `unserved`, `refused`, the state of consumers, and `messages`. The last also says
-        that it obeys the retries of topics.
+        With `whole-calls`, `refused-calls`, `credential-failures`, `consumer-state` and
+        `message-retries`, the answer says whether the registry takes `whole_calls`, `unserved`, `refused`,
+        `credential_failures`, the state of consumers, and `messages`. The last also says that it obeys the retries of
+        topics.
         """
         report = bodies.parse_body(request, report_shapes.InstanceReport)
         by = request.user

@@ -85,6 +85,10 @@ class CounterReport(Shape):
     """Attempts that timed out."""
     refused: Total | None = None
     """Calls whose last answer was 401, 403 or 429. Only for registries that return `accepts_refused`."""
+    credential_failures: Total | None = None
+    """Calls that weren't sent, because the service couldn't get its own credentials. They are among `calls` and
+    `failures`, but are no attempts. Only for registries that return `accepts_credential_failures`.
+    """
     latency: LatencyReport | None = None
     """The duration of calls, without rejected ones. Registries that don't return `latency_buckets_ms` refuse it."""
     whole_calls: WholeCallsReport | None = None
@@ -186,6 +190,8 @@ class ReportTaken(Shape):
     """Whether reports may contain `caller_timeout_ms`."""
     accepts_refused: bool | None = None
     """Whether counters may contain `refused`. Only for a client with the feature `refused-calls`."""
+    accepts_credential_failures: bool | None = None
+    """Whether counters may contain `credential_failures`. Only for a client with the feature `credential-failures`."""
     accepts_whole_calls: bool | None = None
     """Whether reports may contain `whole_calls` and `unserved`. Only for a client with the feature `whole-calls`."""
     accepts_messages: bool | None = None

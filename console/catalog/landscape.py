@@ -80,10 +80,9 @@ def _summarize(view: maps.MapView, filters: MapFilters, by: Person) -> dict[str,
     """Return the context of the summary that replaces a map which is too large to draw."""
     callers = list_failing_callers(filters.environment)
     if not view.by_team:
-        callers = [caller for caller in callers if caller.provider.slug in view.graph.places]
-    context: dict[str, Any] = {
-        "failing": sorted({caller.provider.name for caller in callers if caller.reading.is_broken})
-    }
+        callers = [caller for caller in callers if caller.failing_system.slug in view.graph.places]
+    broken = [caller for caller in callers if caller.reading.is_broken and not caller.reading.lacks_credentials]
+    context: dict[str, Any] = {"failing": sorted({caller.provider.name for caller in broken})}
     if view.focus:
         return context | {"around": neighborhoods.load_for_system(view.focus.key, filters), "title": view.focus.title}
     return context | landscape_teams.build_context(filters, callers, by)

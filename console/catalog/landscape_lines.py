@@ -23,7 +23,7 @@ def summarize(graph: Graph, links: list[Link], states: States) -> dict[str, Line
             statuses[link.key] = LineStatus(state.level, "")
             continue
         text = f"✓ {_abbreviate(state.calls_per_minute)} a minute" if state.level == "good" else state.text
-        statuses[link.key] = LineStatus(state.level, text, state.is_outage)
+        statuses[link.key] = LineStatus(state.level, text, state.is_outage and not state.lacks_credentials)
     return statuses
 
 

@@ -23,13 +23,14 @@ def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dic
         parties = IndexedParty.objects.filter(revision__in=filters.select_versions().values("pk"))
         systems = systems.filter(slug__in=parties.values("system_slug"))
     teams = Team.objects.filter(Exists(systems.filter(team=OuterRef("pk")))).annotate(
-        is_failing=Q(pk__in=[caller.provider.team_id or 0 for caller in failing]),
+        is_failing=Q(pk__in=[caller.failing_system.team_id or 0 for caller in failing]),
         is_own=Exists(Membership.objects.filter(team=OuterRef("pk"), person=by)),
     )
     tile_teams = shorten(teams.order_by("-is_failing", "-is_own", "name"), MAX_TEAMS, "teams")
     states = {}
     for caller in reversed(failing):
-        states[caller.provider.slug] = State("bad" if caller.reading.is_broken else "warn", "Calls fail")
+        text = caller.reading.label if caller.reading.lacks_credentials else "Calls fail"
+        states[caller.failing_system.slug] = State("bad" if caller.reading.is_broken else "warn", text)
     members = defaultdict(list)
     for team_id, slug, name in systems.filter(team__in=tile_teams).order_by("name").values_list("team", "slug", "name"):
         members[team_id].append((slug, name, states.get(slug)))

@@ -110,8 +110,12 @@ class Neighborhood:
         state = self.states.decide(self.dependencies)
         received = self.states.decide(self.provided)
         load = received.calls_per_minute if self.is_complete else 0
+        if received.is_outage and not received.lacks_credentials:
+            return State("bad", "Calls to it fail", load)
+        if received.lacks_credentials and not self.states.decide(self.consumed).is_outage:
+            return State("warn", "A caller has no credentials", load)
         if state.is_outage:
-            return State("bad", "Calls to it fail" if received.is_outage else "Its own calls fail", load)
+            return State("bad", "Its own calls fail", load)
         if state.level == "bad":
             return State("bad", state.text, load)
         if state.level == "warn":

@@ -29,6 +29,8 @@ class State:
     calls_per_minute: int = 0
     """0 if no calls were measured."""
     is_outage: bool = False
+    lacks_credentials: bool = False
+    """Whether each call of the outage fails in its caller, and not at the provider."""
 
     @property
     def rank(self) -> tuple[int, int]:
@@ -69,6 +71,7 @@ class States:
                 names |= {environment.id: environment.name for environment in dependency.agreement.environments}
             return State("unknown", f"Only in {join_words(names.values())}")
         conditions = []
+        broken_readings = []
         rates = {}
         is_complete = True
         punctual = [dependency for dependency in watched if self._is_punctual(dependency)]
@@ -76,6 +79,7 @@ class States:
             slug = dependency.agreement.slug
             readings = self._list_readings(dependency)
             conditions += self._list_conditions(dependency)
+            broken_readings += [reading for reading in readings if reading.is_broken]
             if not (readings or dependency in punctual) or not all(reading.is_known for reading in readings):
                 is_complete = False
             for reading in readings:
@@ -84,7 +88,8 @@ class States:
         load = sum(max(round(rate), 1) for rate in rates.values() if rate)
         if problems := [condition for condition in conditions if condition.is_problem]:
             worst = min(problems, key=lambda problem: (problem.level, not problem.is_outage))
-            return State("bad" if worst.is_broken else "warn", worst.label, load, worst.is_outage)
+            lacks_credentials = bool(broken_readings) and all(reading.lacks_credentials for reading in broken_readings)
+            return State("bad" if worst.is_broken else "warn", worst.label, load, worst.is_outage, lacks_credentials)
         if load and any(self.situations[dependency.agreement.slug].overdue_ids for dependency in watched):
             return State("unknown", "Not checked", load)
         if load and any(condition.kind == Kind.GRAPHQL_ERRORS for condition in conditions):

@@ -86,7 +86,8 @@ def _offer_roll_back(outage: Outage) -> Iterator[Action]:
 
 
 def _offer_overrides(caller: Caller) -> Iterator[Action]:
-    if caller.is_forced_open:
+    # No override reaches a call that ends before its first attempt.
+    if caller.is_forced_open or caller.reading.lacks_credentials:
         return
     reading = caller.reading
 
@@ -132,11 +133,11 @@ def _offer_end(outage: Outage, caller: Caller) -> Iterator[Action]:
 
 
 def _offer_contact(outage: Outage) -> Link | None:
-    provider = outage.provider
-    if provider.status_page_url:
-        return Link("Status page", provider.status_page_url)
+    system = outage.system
+    if system.status_page_url and not outage.lacks_credentials:
+        return Link("Status page", system.status_page_url)
     if address := _EMAIL_ADDRESS.search(outage.contact):
         return Link("Send an e-mail", f"mailto:{address[0]}")
-    if provider.team:
-        return Link("Show the team", reverse("team", args=[provider.team.slug]))
+    if system.team:
+        return Link("Show the team", reverse("team", args=[system.team.slug]))
     return None

@@ -23,10 +23,11 @@ class Addition(NamedTuple):
     whole_calls: WholeCalls | None
     elapsed_s: float
     refused: int | None
+    credential_failures: int
 
     @property
     def is_empty(self) -> bool:
-        if self.refused:
+        if self.refused or self.credential_failures:
             return False
         return not (
             any(self.growth) or any(self.whole_growth) or (self.whole_calls and self.whole_calls.longest_open_ms)
@@ -58,16 +59,17 @@ def advance_totals(
         earlier = before.get("refused", 0 if is_fresh or not before else counters.refused)
         totals["refused"] = max(earlier, min(counters.refused, counters.calls))
         refused = totals["refused"] - earlier
+    credential_failures = totals.get("credential_failures", 0) - before.get("credential_failures", 0)
     whole = counters.whole_calls
     if whole is None or "has_impossible_durations" in totals:
-        return totals, Addition(growth, [], None, elapsed_s, refused)
+        return totals, Addition(growth, [], None, elapsed_s, refused, credential_failures)
     reported = [counters.calls, whole.rescued, whole.cancelled, whole.own_timeouts, *whole.successes, *whole.failures]
     old = before.get("whole") or ([0] * len(reported) if is_fresh or not before else reported)
     totals["whole"] = list(map(max, reported, old))
     whole_growth = list(map(sub, totals["whole"], old))
     if whole.own_timeout_ms:
         totals["own_timeout_ms"] = whole.own_timeout_ms
-    addition = Addition(growth, whole_growth, whole, elapsed_s, refused)
+    addition = Addition(growth, whole_growth, whole, elapsed_s, refused, credential_failures)
     _note_timeouts(totals, addition, int(now.timestamp()))
     return totals, addition
 
@@ -75,6 +77,7 @@ def advance_totals(
 def _note_timeouts(totals: dict[str, Any], addition: Addition, now_s: int) -> None:
     """Record in `totals` whether timeouts caused the latest failures. This stays until a report has new failures."""
     _, failures, retries, _, timeouts = addition.growth[:5]
+    failures = max(0, failures - addition.credential_failures)
     own_timeouts = addition.whole_growth[_WHOLE_COUNTS.index("own_timeouts")]
     if failures:
         totals.pop("own_timeout_hit_s", None)
@@ -101,6 +104,7 @@ def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
     refusals = [addition.refused for addition in additions if addition.refused is not None]
     return {
         "refused": sum(refusals) if refusals else None,
+        "credential_failures": sum(addition.credential_failures for addition in additions),
         **dict(zip(TOTALS, sums, strict=False)),
         **dict(zip(_WHOLE_COUNTS, whole_sums, strict=False)),
         "latency": sums[len(TOTALS) :],
@@ -119,7 +123,7 @@ def _count_recent_attempts(addition: Addition, interval_s: int) -> float:
     """Count a report's attempts. A delayed one covers minutes, and is scaled down so it doesn't look like a burst."""
     calls, _, retries = addition.growth[:3]
     share = min(interval_s, 60) / addition.elapsed_s if addition.elapsed_s > 60 else 1
-    return share * (calls + retries)
+    return share * max(0, calls + retries - addition.credential_failures)
 
 
 def _add_lists(lists: list[list[int]]) -> list[int]:

@@ -75,6 +75,8 @@ class Counters:
     whole_calls: WholeCalls | None = None
     refused: int | None = None
     """Calls answered with 401, 403 or 429. None if the SDK doesn't count them."""
+    credential_failures: int | None = None
+    """The failures that weren't sent, because the service couldn't get its credentials. None if not reported."""
 
     @property
     def has_impossible_durations(self) -> bool:
@@ -173,8 +175,13 @@ def is_late(reported: IntegrationReport, counters: Mapping[str, Any], shares: Ma
 def merge_totals(counters: Counters, stored: Mapping[str, Any]) -> dict[str, Any]:
     """Return the totals to store. SDKs leave optional ones out after an error, and they must not be added again."""
     totals: dict[str, Any] = {key: max(getattr(counters, key), _read_total(stored, key)) for key in TOTALS}
+    unsent = stored.get("credential_failures", 0)
+    if counters.credential_failures is not None:
+        unsent = max(unsent, min(counters.credential_failures, counters.failures))
+    if unsent:
+        totals["credential_failures"] = unsent
     if not counters.attempts:
-        totals |= {key: max(totals[key], totals[fallback]) for key, fallback in ATTEMPT_COUNTERS.items()}
+        totals |= {key: max(totals[key], totals[fallback] - unsent) for key, fallback in ATTEMPT_COUNTERS.items()}
     reported_latency = counters.latency
     if counters.has_impossible_durations:
         totals["has_impossible_durations"], reported_latency = True, ()

@@ -14,9 +14,12 @@ from registry.support.page_paths import build_path
 
 
 def name_outage(outage: Outage) -> str:
+    if outage.lacks_credentials:
+        verb = "couldn't" if outage.is_recovering else "can't"
+        return f"{outage.system.name} {verb} get its credentials"
     if outage.is_refusal:
-        return f"{outage.provider.name} refuses calls"
-    return f"Calls to {outage.provider.name} {'failed' if outage.is_recovering else 'fail'}"
+        return f"{outage.system.name} refuses calls"
+    return f"Calls to {outage.system.name} {'failed' if outage.is_recovering else 'fail'}"
 
 
 def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
@@ -35,7 +38,7 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
             build_path("integration", outage.callers[0].integration.slug, environment=outage.environment.slug),
             "Show",
             kind=TaskKind.OUTAGE,
-            subject_id=f"{outage.environment.pk}/system/{outage.provider.slug}",
+            subject_id=f"{outage.environment.pk}/{outage.group}",
         )
 
 

@@ -66,7 +66,7 @@ class Reading:
     """The calls since the last minute with many failures."""
     failing_since_s: float = 0
     cause: str = ""
-    """How most of the latest failures came about: error, cut_off, unanswered or rejected."""
+    """How most of the latest failures came about: error, cut_off, unanswered, rejected or credentials."""
     status: str = ""
     wait_ms: float = 0
     doubt: str = ""
@@ -85,6 +85,8 @@ class Reading:
     """The calls answered with 401, 403 or 429, which are not among the failed ones. None if nothing counts them."""
     is_refused: bool = False
     """Whether that is nearly all of the latest calls."""
+    credential_failures: int = 0
+    """The failed calls that weren't sent, because the caller couldn't get its own credentials."""
     signed_percent: float | None = None
     """The error rate of the served version. Only loaded while calls fail."""
 
@@ -124,6 +126,11 @@ class Reading:
     @property
     def has_many_failures(self) -> bool:
         return self.has_enough_failures and self.share >= FAILING_SHARE
+
+    @property
+    def lacks_credentials(self) -> bool:
+        """Whether the calls fail in the caller, so that they say nothing against the provider."""
+        return self.cause == "credentials" and self.has_many_failures and not self.is_refused
 
     @property
     def is_broken(self) -> bool:
@@ -173,6 +180,8 @@ class Reading:
             return "Not reached"
         if self.is_refused:
             return "Calls refused"
+        if self.lacks_credentials:
+            return "No credentials"
         if self.open_breakers and not self.has_many_failures:
             return "Breaker open"
         if self.is_known and self.calls:
@@ -193,8 +202,16 @@ class Reading:
         if self.may_miss_failures:
             return f"At least {self.failed:,} calls failed"
         if self.calls < FEW_CALLS:
-            return f"{self.figure} {'call' if self.calls == 1 else 'calls'} failed"
-        return f"{self.figure} of {format_count(self.calls, 'call')} failed"
+            return f"{self.figure} {'call' if self.calls == 1 else 'calls'} failed{self._credentials_suffix}"
+        return f"{self.figure} of {format_count(self.calls, 'call')} failed{self._credentials_suffix}"
+
+    @property
+    def _credentials_suffix(self) -> str:
+        if not self.credential_failures:
+            return ""
+        if self.credential_failures == self.failed:
+            return " for lack of credentials"
+        return f" ({self.credential_failures:,} for lack of credentials)"
 
     @property
     def period(self) -> str:
@@ -219,6 +236,8 @@ class Reading:
             return self.reason
         if self.is_refused:
             return "The service returned 401, 403 or 429. Check the credential and the quota."
+        if self.lacks_credentials:
+            return "The caller gets no credentials to send. Check its token endpoint and its secret."
         if name := self.find_timeout(timeouts_ms):
             return describe_timeouts([Timeout(timeouts_ms[name], name)])
         if self.wait_ms >= LONG_WAIT_MS:
@@ -259,6 +278,7 @@ def add_up(readings: Sequence[Reading]) -> Reading:
         calls=sum(reading.calls for reading in readings),
         failed=sum(reading.failed for reading in readings),
         rejected=sum(reading.rejected for reading in readings),
+        credential_failures=sum(reading.credential_failures for reading in readings),
         refused=sum(reading.refused or 0 for reading in readings) or worst.refused,
         doubt=worst.doubt or max(reading.doubt for reading in readings),
         open_breakers=sum(reading.open_breakers for reading in readings),

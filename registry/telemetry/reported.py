@@ -15,6 +15,7 @@ class Minute(NamedTuple):
     timeouts: int
     retries: int
     refused: int | None = None
+    credential_failures: int = 0
 
     @property
     def attempted(self) -> int:
@@ -25,14 +26,20 @@ class Minute(NamedTuple):
         return min(self.failures, self.calls) + self.rejected
 
     @property
+    def unsent(self) -> int:
+        """The failures that are known to be for lack of credentials."""
+        return min(self.credential_failures, self.failures, self.calls)
+
+    @property
     def is_failing(self) -> bool:
         return is_failing_share(self.failed, self.attempted)
 
 
 def add_minutes(minutes: Sequence[Minute]) -> Minute:
     """Return the sums of the counters of at least one minute."""
-    starts, *counters, _ = zip(*minutes, strict=True)
-    return Minute(min(starts), *map(sum, counters))._replace(refused=_add_refused(minutes))
+    starts, *counters, _, credential_failures = zip(*minutes, strict=True)
+    total = Minute(min(starts), *map(sum, counters))
+    return total._replace(refused=_add_refused(minutes), credential_failures=sum(credential_failures))
 
 
 def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float = 0) -> Reading:
@@ -42,14 +49,38 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
     reading.failed = sum(minute.failed for minute in minutes)
     reading.rejected = sum(minute.rejected for minute in minutes)
     reading.good_streak = sum(minute.attempted for minute in takewhile(lambda minute: not minute.is_failing, minutes))
-    latest = next((minute for minute in minutes if is_failing_share(minute.failures, minute.calls)), None)
-    if latest:
-        reading.cause = "cut_off" if 2 * latest.timeouts >= latest.failures else "error"
-    elif reading.failed:
-        reading.cause = "rejected"
+    if reading.failed:
+        reading.credential_failures = add_minutes(minutes).unsent
+    reading.cause = _find_cause(minutes)
     reading.refused = _add_refused(minutes)
     reading.is_refused = not reading.is_broken and _are_latest_refused(minutes)
     return reading
+
+
+def _find_cause(minutes: Sequence[Minute]) -> str:
+    if _do_latest_lack_credentials(minutes):
+        return "credentials"
+    for minute in minutes:
+        sent_failures = minute.failures - minute.unsent
+        if sent_failures and is_failing_share(minute.failures, minute.calls):
+            return "cut_off" if 2 * minute.timeouts >= sent_failures else "error"
+    return "rejected" if any(minute.failed for minute in minutes) else ""
+
+
+def _do_latest_lack_credentials(minutes: Sequence[Minute]) -> bool:
+    """Whether most of the latest failures are for lack of credentials, and the others are no problem of their own."""
+    latest = []
+    for minute in minutes:
+        # An SDK may name the cause of failures a report later.
+        if minute.is_failing or minute.credential_failures > minute.failures:
+            latest.append(minute)
+        if sum(own.failed for own in latest) >= MIN_FAILURES:
+            break
+    if not latest:
+        return False
+    total = add_minutes(latest)
+    others = Reading(calls=total.attempted - total.unsent, failed=total.failed - total.unsent)
+    return total.unsent > others.failed and not others.has_many_failures
 
 
 def _add_refused(minutes: Sequence[Minute]) -> int | None:

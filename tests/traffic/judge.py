@@ -90,11 +90,11 @@ class Judge:
         if phase == "healthy":
             assert outages == []
             return
-        assert sorted(outage.provider.slug for outage in outages) == FAILING_PROVIDERS
+        assert sorted(outage.system.slug for outage in outages) == FAILING_PROVIDERS
         other_problems = {row.name for row in problems.context["rows"]}
         assert other_problems <= self.list_possible_problems()
         for outage in outages:
-            assert outage.causes[0].startswith(CAUSES[phase][outage.provider.slug in GRPC_PROVIDERS]), outage
+            assert outage.causes[0].startswith(CAUSES[phase][outage.system.slug in GRPC_PROVIDERS]), outage
             if find_phase(first_minute)[0] == "healthy":
                 assert outage.since.timestamp() - self.start_s == pytest.approx(60 * first_minute, abs=70)
         for pair in pairs:

@@ -109,7 +109,7 @@ def test_eight_outages_page_the_right_team_once_and_make_eight_rows(catalog, ann
         read_pairs()
         assert list_incidents(events) == expected and len(expected) == 8
         cards = browser.get("/problems/").context["cards"]
-        assert sorted(card.outage.provider.slug for card in cards) == shop.FAILING_PROVIDERS
+        assert sorted(card.outage.system.slug for card in cards) == shop.FAILING_PROVIDERS
 
 
 def test_a_page_only_lists_what_is_firing(tmp_path):

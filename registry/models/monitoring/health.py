@@ -40,7 +40,7 @@ _HEALTH = f"""
         'minutes', ARRAY(
             SELECT jsonb_build_array(
                 environment_id, contract, extract(epoch FROM minute),
-                calls, failures, rejected, timeouts, retries, refused)
+                calls, failures, rejected, timeouts, retries, refused, credential_failures)
             FROM registry_trafficminute WHERE {_OWN_ROWS} AND minute >= asked.starts_at ORDER BY minute DESC),
         'reports', ARRAY(
             SELECT jsonb_build_array(

@@ -1,4 +1,4 @@
-"""Makes one problem of all calls that fail at one provider. Read-only, with a fixed number of queries."""
+"""Makes one problem of all calls that fail in one system. Read-only, with a fixed number of queries."""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -76,6 +76,23 @@ class Caller:
     timeouts: ReportedTimeouts = field(default_factory=ReportedTimeouts)
 
     @property
+    def failing_system(self) -> System:
+        return self.consumer if self.reading.lacks_credentials else self.provider
+
+    @property
+    def group(self) -> str:
+        """Equal for the callers of one outage."""
+        return self.credentials_group if self.reading.lacks_credentials else self.provider_group
+
+    @property
+    def provider_group(self) -> str:
+        return f"system/{self.provider.slug}"
+
+    @property
+    def credentials_group(self) -> str:
+        return f"caller/{self.consumer.slug}"
+
+    @property
     def ending_own_timeout_ms(self) -> int | None:
         """The timeout in the service's code, if that ends the attempts and not a signed one."""
         own_ms = self.timeouts.own_ms
@@ -101,6 +118,8 @@ class Caller:
 
     @property
     def cause(self) -> str:
+        if self.reading.lacks_credentials:
+            return self.reading.describe_cause({})
         if self.is_forced_open and self.reading.open_breakers:
             return "An override holds the breaker open."
         if (
@@ -131,9 +150,10 @@ class Caller:
 
 @dataclass
 class Outage:
-    """A provider whose calls fail in one environment, or did in the last minutes."""
+    """Calls that fail in one environment because of one system, or did in the last minutes."""
 
-    provider: System
+    system: System
+    """The provider, or the consumer if that can't get its credentials."""
     environment: Environment
     callers: list[Caller] = field(default_factory=list)
     """The worst first."""
@@ -152,6 +172,14 @@ class Outage:
     @property
     def is_refusal(self) -> bool:
         return all(caller.reading.is_refused for caller in self.callers)
+
+    @property
+    def lacks_credentials(self) -> bool:
+        return self.callers[0].reading.lacks_credentials
+
+    @property
+    def group(self) -> str:
+        return self.callers[0].group
 
     @property
     def since(self) -> datetime:
@@ -190,7 +218,8 @@ class Outage:
             return f"The latest calls succeeded. Why earlier calls failed: {caller.cause}"
         newest = next(iter(caller.minutes), None)
         is_only_rejecting = newest and newest.rejected and not newest.calls and caller.reading.open_breakers
-        if is_only_rejecting and caller.reading.cause != "rejected" and not caller.is_forced_open:
+        has_opened_it = caller.reading.cause not in ("rejected", "credentials")
+        if is_only_rejecting and has_opened_it and not caller.is_forced_open:
             return f"The open breaker rejects the calls. Why it opened: {caller.cause}"
         return caller.cause
 
@@ -267,7 +296,10 @@ def _load_sides(integrations: list[Integration]) -> dict[tuple[int, int | None, 
 
 
 def group_by_provider(callers: Iterable[Caller], preferred: Environment | None = None) -> list[Outage]:
-    """Return one outage for each provider: where it lasts, in the preferred environment or closest to production."""
+    """Return one outage for each provider: where it lasts, in the preferred environment or closest to production.
+
+    A consumer that can't get its credentials has an outage of its own.
+    """
     failing = [caller for caller in callers if caller.reading.is_failing]
     if not failing:
         return []
@@ -275,18 +307,18 @@ def group_by_provider(callers: Iterable[Caller], preferred: Environment | None =
     _add_minutes([caller for caller in failing if caller.has_sdk])
     by_place: dict[tuple[str, int], Outage] = {}
     for caller in failing:
-        place = caller.provider.slug, caller.environment.pk
-        by_place.setdefault(place, Outage(caller.provider, caller.environment)).callers.append(caller)
+        place = caller.group, caller.environment.pk
+        by_place.setdefault(place, Outage(caller.failing_system, caller.environment)).callers.append(caller)
     outages = list(by_place.values())
     for outage in outages:
         outage.callers.sort(key=lambda caller: (not caller.reading.is_broken, not caller.has_sdk))
     outages.sort(key=lambda own: (not own.is_broken, own.environment != preferred, own.environment.distance))
-    by_provider: dict[str, Outage] = {}
+    by_group: dict[str, Outage] = {}
     for outage in outages:
-        first = by_provider.setdefault(outage.provider.slug, outage)
+        first = by_group.setdefault(outage.group, outage)
         if first is not outage and outage.is_broken:
             first.elsewhere.append(outage.callers[0])
-    outages = list(by_provider.values())
+    outages = list(by_group.values())
     _add_contacts(outages)
     _add_changes(outages)
     return outages
@@ -307,7 +339,7 @@ def _add_minutes(callers: list[Caller]) -> None:
     minutes_by_place = minutes.load_many(integration_ids, {caller.environment.pk for caller in callers})
     latest_by_place = latest_calls.load({caller.integration.pk for caller in callers if caller.reading.failed})
     # Some clients' own timeouts are counted as errors.
-    failing = [caller for caller in callers if caller.reading.cause not in ("", "rejected")]
+    failing = [caller for caller in callers if caller.reading.cause not in ("", "rejected", "credentials")]
     timeouts = reported_timeouts.load({caller.integration.pk for caller in failing}) if failing else {}
     for caller in failing:
         place = caller.integration.pk, caller.environment.pk, caller.reading.contract
@@ -338,24 +370,27 @@ def _add_contacts(outages: list[Outage]) -> None:
         (party.revision_id, party.system_slug): party.address for party in contacts.list_contacts(revision_ids)
     }
     for outage, revision_id in zip(outages, revision_ids, strict=True):
-        outage.contact = addresses.get((revision_id, outage.provider.slug)) or contacts.find_address(outage.provider)
+        outage.contact = addresses.get((revision_id, outage.system.slug)) or contacts.find_address(outage.system)
 
 
 def _add_changes(outages: list[Outage]) -> None:
-    providers = {outage.provider.slug for outage in outages}
+    providers = {outage.system.slug for outage in outages if not outage.lacks_credentials}
     onward = IndexedContract.objects.filter(is_compared=True, consumer_slug__in=providers)
-    integration_ids = defaultdict(set)
+    onward_ids = defaultdict(set)
     for provider, integration_id in onward.values_list("consumer_slug", "revision__integration"):
-        integration_ids[provider].add(integration_id)
+        onward_ids[provider].add(integration_id)
+    integration_ids = {}
     for outage in outages:
-        integration_ids[outage.provider.slug].update(caller.integration.pk for caller in outage.callers)
+        integration_ids[outage.group] = {caller.integration.pk for caller in outage.callers}
+        if not outage.lacks_credentials:
+            integration_ids[outage.group] |= onward_ids[outage.system.slug]
     releases = Release.objects.filter(integration__in=set().union(*integration_ids.values()))
     releases = releases.select_related("revision", "integration", "override").order_by("-number")
     history = defaultdict(list)
     for release in releases.defer("body", "revision__document", "integration__search_text"):
         history[release.integration_id, release.environment_id].append(release)
     for outage in outages:
-        for integration_id in integration_ids[outage.provider.slug]:
+        for integration_id in integration_ids[outage.group]:
             _consider_changes(outage, history[integration_id, outage.environment.pk])
     _add_earlier_releases(list(chain.from_iterable(outage.callers for outage in outages)), history)
 

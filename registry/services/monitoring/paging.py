@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from django.utils import timezone
 
-from registry.design.alerts.listing import FAILING_CALL_ALERTS
+from registry.design.alerts.listing import ERROR_ALERTS, FAILING_CALL_ALERTS
 from registry.design.alerts.signals import CUSTOM, REFUSED_CALLS
 from registry.models import Environment, Integration
 from registry.services.monitoring import designs
@@ -52,5 +52,12 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
 
 def explain_doubt_in_outage(integration: Integration, outage: Outage) -> str:
     """Like `explain_doubt`, for the alerts that this outage could fire. Custom alerts may be about calls too."""
-    names = (CUSTOM.alert, *([REFUSED_CALLS.alert] if outage.is_refusal else FAILING_CALL_ALERTS))
+    names = (CUSTOM.alert, *_list_possible_alerts(outage))
     return explain_doubt(state for state in load_states(integration, outage.environment) if state.alert.name in names)
+
+
+def _list_possible_alerts(outage: Outage) -> tuple[str, ...]:
+    if outage.is_refusal:
+        return (REFUSED_CALLS.alert,)
+    # A call that isn't sent opens no breaker.
+    return ERROR_ALERTS if outage.lacks_credentials else FAILING_CALL_ALERTS

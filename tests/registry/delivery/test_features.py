@@ -7,6 +7,7 @@ import pytest
 
 from registry.delivery.features import (
     CONSUMER_STATE,
+    CREDENTIAL_FAILURES,
     GRANTS,
     MESSAGE_RETRIES,
     REFUSED_CALLS,
@@ -34,7 +35,8 @@ def read_names(path: str, start: str, end: str) -> set[str]:
     ],
 )
 def test_the_sdks_and_the_api_name_exactly_the_known_features(path, start, end):
-    assert read_names(path, start, end) == FEATURES | {CONSUMER_STATE, MESSAGE_RETRIES, REFUSED_CALLS, WHOLE_CALLS}
+    reporting = {CONSUMER_STATE, CREDENTIAL_FAILURES, MESSAGE_RETRIES, REFUSED_CALLS, WHOLE_CALLS}
+    assert read_names(path, start, end) == FEATURES | reporting
 
 
 @pytest.mark.parametrize(

@@ -62,7 +62,7 @@ def _load_courses(kind: Kind, now: datetime) -> list[Course]:
     for sign in sorted(kind.read(rows.keys(), watch), key=lambda sign: sign.name):
         row = rows.get(sign.key)
         if row is None:
-            group = f"{sign.environment.pk}/{sign.group}"
+            group = sign.stored_group
             row = Disruption(kind=kind.name, key=sign.key, group=group, outage_started_at=now, is_backlog=is_first_look)
         if may_have_missed_failures:
             row.calm_since = None
@@ -78,7 +78,9 @@ def _group_into_outages(courses: list[Course], now: datetime) -> list[list[Cours
     outages = defaultdict(list)
     for course in courses:
         row = course.row
-        if course.is_news and not row.notified_ids:
+        # A new failure can have another cause than the last one.
+        if course.is_news and (not row.notified_ids or row.group != course.sign.stored_group):
+            row.group = course.sign.stored_group
             row.outage_started_at = starts.get(row.group, now)
         outages[row.group, row.outage_started_at].append(course)
     return list(outages.values())
@@ -143,7 +145,8 @@ def _store(rows: list[Disruption], read_kinds: list[str]) -> None:
     # During an upgrade, a newer worker may know further kinds.
     own_rows = Disruption.objects.filter(kind__in=read_kinds)
     own_rows.exclude(pk__in=[row.pk for row in rows if row.pk]).delete()
-    changing_fields = ("outage_started_at", "failed_at", "calm_since", "has_recovered", "is_backlog", "notified_ids")
+    times = ("outage_started_at", "failed_at", "calm_since")
+    changing_fields = ("group", *times, "has_recovered", "is_backlog", "notified_ids")
     Disruption.objects.bulk_create(rows, update_conflicts=True, unique_fields=("id",), update_fields=changing_fields)
 
 

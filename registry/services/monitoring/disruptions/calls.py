@@ -19,19 +19,24 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
         remaining_problem = ""
         if reading.is_above_signed_level:
             remaining_problem = f"{problem} At most {reading.signed_percent:g} % are signed."
+        group_names = {
+            caller.provider_group: caller.provider.name,
+            caller.credentials_group: f"Credentials of {caller.consumer.name}",
+        }
         yield Sign(
             key=f"{integration.pk}/{environment.pk}/{reading.contract}",
             state=_find_phase(reading),
             observed_at=reading.ends_at,
             environment=environment,
-            group=f"system/{caller.provider.slug}",
-            group_name=caller.provider.name,
+            group=caller.group,
+            group_name=group_names[caller.group],
+            possible_group_names=group_names,
             name=f"{integration.name}, {reading.contract}",
             problem=problem,
             remaining_problem=remaining_problem,
             page=build_path("integration", integration.slug),
             integration=integration,
-            system_slugs=(caller.consumer.slug, caller.provider.slug),
+            system_slugs=(caller.consumer.slug, caller.failing_system.slug),
             event_subject=f"integration/{integration.slug}/{environment.slug}",
             event_data={"contract": reading.contract, "provider": caller.provider.slug},
         )

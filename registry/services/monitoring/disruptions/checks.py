@@ -32,7 +32,7 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
             state=state,
             observed_at=check.checked_at,
             environment=caller.environment,
-            group=f"system/{caller.provider.slug}",
+            group=caller.provider_group,
             group_name=caller.provider.name,
             name=f"{check.integration.name}, the check of {check.contract}",
             problem="Its last run failed.",

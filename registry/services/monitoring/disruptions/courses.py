@@ -27,6 +27,11 @@ class Course:
     explanations: list[str] = field(default_factory=list)
     """Signs of planned work. Like `owners`, only loaded when there is something to tell."""
 
+    @property
+    def announced_name(self) -> str:
+        _, _, group = self.row.group.partition("/")
+        return self.sign.possible_group_names.get(group, self.sign.group_name)
+
     def advance(self, now: datetime) -> None:
         row, sign = self.row, self.sign
         if sign.state is State.FAILING:

@@ -40,7 +40,7 @@ def describe_recovery(courses: Sequence[Course], reader: Person) -> Message | No
 
 def _build(kind: str, title: str, sentences: dict[Course, str], reader: Person) -> Message:
     named = list(sentences)
-    first = named[0].sign
+    first, group_name = named[0].sign, named[0].announced_name
     of_first_record = [course for course in named if course.sign.integration == first.integration]
     if reader.is_external:
         # Their notice is hidden when they lose the record that it leads to, so it names no other.
@@ -49,4 +49,4 @@ def _build(kind: str, title: str, sentences: dict[Course, str], reader: Person) 
     lines = [f"{course.sign.name}: {sentences[course]}" for course in named[:MAX_LINES]]
     if len(sentences) > len(lines):
         lines.append(f"And {len(sentences) - len(lines):,} more.")
-    return Message(kind, f"{title}: {first.group_name} in {first.environment.name}", "\n".join(lines), page)
+    return Message(kind, f"{title}: {group_name} in {first.environment.name}", "\n".join(lines), page)

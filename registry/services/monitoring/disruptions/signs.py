@@ -28,6 +28,8 @@ class Sign:
     group: str
     """Signs of one group in one environment share a message, also if their kinds differ."""
     group_name: str
+    possible_group_names: dict[str, str] = field(default_factory=dict)
+    """By group, if that depends on the cause. A recovery has the name under which its failure was announced."""
     name: str
     problem: str
     """A sentence for everyone who may see the record. It never quotes a message or a response."""
@@ -41,6 +43,10 @@ class Sign:
     """What is still wrong, although the outage has ended."""
     event_subject: str = ""
     event_data: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def stored_group(self) -> str:
+        return f"{self.environment.pk}/{self.group}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
