@@ -23,6 +23,7 @@ from integration_registry import (
     Registry,
     __version__,
     forget,
+    is_outcome_unknown,
     process_once,
     schema,
     tracing,
@@ -56,7 +57,23 @@ CAN = [
     "grants",
     "calendar-day",
     "graphql",
+    "credential-failures",
+    "unknown_outcomes",
 ]
+
+
+class NoToken(Exception):
+    """The token function was asked to fail."""
+
+
+def take_token(script: list[Any]) -> Any:
+    step = script.pop(0)
+    if not isinstance(step, dict):
+        return step
+    if step.get("fails"):
+        raise NoToken
+    time.sleep(step["after_ms"] / 1_000)
+    return step["token"]
 
 
 class Harness:
@@ -102,8 +119,8 @@ class Harness:
         self.warnings.flush()
         self.integration.on_change(lambda old, new: 1 / 0)
         self.integration.on_change(lambda old, new: self.changes.append((old and old.release, new.release)))
-        tokens = iter(command.get("credentials", ()))
-        credentials = BearerToken(lambda: next(tokens)) if "credentials" in command else None
+        tokens = list(command.get("credentials", ()))
+        credentials = BearerToken(lambda: take_token(tokens)) if "credentials" in command else None
         make = self.integration.async_http if self.face == "async" else self.integration.http
         options: dict[str, Any] = {"proxy": command.get("provider_proxy"), **tls}
         if "redirects" in command:
@@ -139,6 +156,8 @@ class Harness:
             return {"error": "limit_reached", "message": str(error)}
         except NoSettings as error:
             return {"error": "no_settings", "message": str(error)}
+        except (NoToken, TypeError) as error:
+            return {"error": "credentials", "message": str(error)}
         except TimeoutError:
             return {"error": "cancelled"}
         except httpx.TooManyRedirects:
@@ -147,7 +166,8 @@ class Harness:
             return {"error": "timeout"}
         except httpx.TransportError:
             return {"error": "network"}
-        return {"status": response.status_code, "body": response.text}
+        mark = {"is_outcome_unknown": True} if is_outcome_unknown(response) else {}
+        return {"status": response.status_code, "body": response.text, **mark}
 
     def clients(self, command: dict[str, Any]) -> dict[str, Any]:
         from clients_python import NAMES  # other cases don't need its libraries

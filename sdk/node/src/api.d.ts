@@ -126,6 +126,11 @@ export interface Verdict {
   code?: string;
   /** What prevented another attempt. */
   stoppedBy?: "retries" | "budget" | "time" | "circuit" | "limit" | "unsafe";
+  /**
+   * Present if the action is `skip_as_duplicate`, but an earlier attempt got no answer. That attempt may still run or
+   * have failed. A response of axios has this property itself, except with its fetch adapter.
+   */
+  isOutcomeUnknown?: boolean;
 }
 
 export interface Settings {

@@ -115,8 +115,8 @@ class AxiosCall {
       const signals = [config.signal, controller?.signal].filter(Boolean);
       const url = this.#buildUrl(instance);
       const signal = signals.length > 1 ? AbortSignal.any(signals) : signals[0];
-      await liveFetch(url, this.#buildInit(signal));
-      return this.#settle();
+      const { verdict } = await liveFetch(url, this.#buildInit(signal));
+      return this.#settle(verdict);
     } catch (error) {
       throw convertError(this.#axios, config, error, this.#request);
     } finally {
@@ -238,10 +238,11 @@ class AxiosCall {
     return this.#body;
   }
 
-  #settle() {
+  /** @param {api.Verdict} verdict */
+  #settle({ isOutcomeUnknown }) {
     const { AxiosError } = this.#axios;
     const config = this.#config;
-    const response = { ...this.#response, config };
+    const response = { ...this.#response, config, ...(isOutcomeUnknown && { isOutcomeUnknown }) };
     if (config.responseType !== "stream" && !this.#otherAdapter) response.data = decodeBody(this.#body, config);
     if (!config.validateStatus || config.validateStatus(response.status)) return response;
     const isClientError = response.status >= 400 && response.status < 500;

@@ -21,7 +21,7 @@ const {
   withBufferedBody,
 } = require("./request.js");
 const { discardBody } = require("./response.js");
-const { asksTooLong, computeDelayMs, findErrorRow, isFailure, isRetryable } = require("./retries.js");
+const { asksTooLong, computeDelayMs, findErrorRow, isFailure, isRetryable, isUnanswered } = require("./retries.js");
 const { hasTimeouts, REFRESH_ACTION } = require("./settings.js");
 const { keepSingleTrace } = require("./single-trace.js");
 const { RetryDetector } = require("./stacked-retries.js");
@@ -30,6 +30,7 @@ const { Token } = require("./token.js");
 const { addTracingHeaders } = require("./tracing.js");
 
 const LOGGED_ACTIONS = ["fix_request", "alert_and_stop", "check_resource", "escalate"];
+const UNKNOWN_OUTCOME = "an earlier attempt got no answer, so the outcome is unknown; check whether the work was done";
 // A call that has spent this part of its total time in the client's queues didn't leave the provider its time.
 const QUEUED_PART = 0.1;
 // Timers can fire a little early.
@@ -102,7 +103,8 @@ function createCaller(integration, gate, options) {
       endTrace?.();
       if (call.attempts) detector.remember(request, response?.status ?? 0);
     }
-    const { action } = response.verdict;
+    const { action, isOutcomeUnknown } = response.verdict;
+    if (isOutcomeUnknown) integration.warn(`${gate.name} returned ${response.status}: ${UNKNOWN_OUTCOME}`);
     if (action && LOGGED_ACTIONS.includes(action)) {
       integration.warn(`${gate.name} returned ${response.status}: ${action}`);
     }
@@ -126,6 +128,7 @@ class Call {
   #hasFailedSoFar = false;
   #isCounted = false;
   #wasRefreshed = false;
+  #hasUnansweredAttempt = false;
   /** @type {AttemptTimer | undefined} that of the last attempt */
   #timer;
   /** @type {number | undefined} the client's own timeout, if that has ended an attempt since the last answer */
@@ -289,11 +292,23 @@ class Call {
 
   /** @param {Token} token @param {Promise<string>} fetching */
   async #waitForToken(token, fetching) {
-    const bearer = await waitAtMost(fetching, this.#deadline - performance.now(), this.#request.init.signal);
-    if (bearer) return bearer;
-    token.abandonFetch();
-    this.#count(true, undefined);
-    throw new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
+    const { signal } = this.#request.init;
+    const wasAborted = signal?.aborted;
+    try {
+      const bearer = await waitAtMost(fetching, this.#deadline - performance.now(), signal);
+      if (bearer) return bearer;
+      token.abandonFetch();
+      throw new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
+    } catch (error) {
+      const isCancelled = wasAborted || (signal?.aborted && signal.reason?.name !== "TimeoutError");
+      if (!isCancelled) this.#countCredentialFailure();
+      throw error;
+    }
+  }
+
+  #countCredentialFailure() {
+    this.#isCounted = true;
+    this.#tally.countCredentialFailure(performance.now() - this.#startedAt);
   }
 
   /** @param {Period} permit @param {AttemptTimer} timer */
@@ -301,6 +316,7 @@ class Call {
     const { counters } = this.#tally;
     const outcome = this.#outcome;
     this.#row = findErrorRow(this.#contract, outcome);
+    this.#hasUnansweredAttempt ||= isUnanswered(outcome);
     const hasQueued = timer.isQueued || this.#queuedMs > this.#contract.timeouts.totalMs * QUEUED_PART;
     const isExcused = hasQueued && !outcome.response && performance.now() >= this.#deadline - TIMER_SLACK_MS;
     if (isExcused) this.#gate.excuse(permit, "queued", timer.startedAt);
@@ -339,6 +355,9 @@ class Call {
     if (!response) throw this.#outcome.error;
     this.#tally.countStatus(response.status);
     response.verdict = { attempts: this.attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
+    if (this.#hasUnansweredAttempt && this.#row?.action === "skip_as_duplicate") {
+      response.verdict.isOutcomeUnknown = true;
+    }
     return response;
   }
 }

@@ -18,6 +18,8 @@ const GATHER_MS = 50;
 const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false, wholeCalls: false };
 const WITH_WHOLE_CALLS = { latency: true, attempts: true, callerTimeouts: true, wholeCalls: true };
 const WITH_MESSAGES = { ...WITH_WHOLE_CALLS, refused: true, messages: true };
+const WITH_CONSUMER_STATE = { ...WITH_MESSAGES, consumerState: true };
+const WITH_CREDENTIAL_FAILURES = { ...WITH_CONSUMER_STATE, credentialFailures: true };
 const MAX_WARNINGS = 200;
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
@@ -72,7 +74,8 @@ class Reporter {
     const fullBodies = this.#fields.wholeCalls
       ? undefined
       : {
-          accepts_consumer_state: JSON.stringify(this.#buildReport(true, { ...WITH_MESSAGES, consumerState: true })),
+          accepts_credential_failures: JSON.stringify(this.#buildReport(true, WITH_CREDENTIAL_FAILURES)),
+          accepts_consumer_state: JSON.stringify(this.#buildReport(true, WITH_CONSUMER_STATE)),
           accepts_messages: JSON.stringify(this.#buildReport(true, WITH_MESSAGES)),
           accepts_refused: JSON.stringify(this.#buildReport(true, { ...WITH_WHOLE_CALLS, refused: true })),
           accepts_whole_calls: JSON.stringify(this.#buildReport(true, WITH_WHOLE_CALLS)),
@@ -126,6 +129,7 @@ class Reporter {
       callerTimeouts: reply.accepts_caller_timeouts === true,
       wholeCalls: reply.accepts_whole_calls === true,
       refused: reply.accepts_refused === true,
+      credentialFailures: reply.accepts_credential_failures === true,
       messages: reply.accepts_messages === true,
       consumerState: reply.accepts_consumer_state === true,
       mergesUnserved: reply.accepts_whole_calls !== true,

@@ -9,6 +9,8 @@ const { pickBetween, parseRetryAfterMs } = require("./timing.js");
 
 // Without a total time, a provider could otherwise hold a call for days.
 const PATIENCE_MS = 60_000;
+// A gateway sends these when the provider didn't answer it.
+const GATEWAY_STATUSES = [502, 504];
 
 /** An exact status takes precedence over a range. @param {Contract} contract @param {Outcome} outcome */
 function findErrorRow({ errors }, { status }) {
@@ -26,6 +28,11 @@ function covers(pattern, status) {
 /** Whether the circuit breaker counts a failure. @param {Outcome} outcome @param {ErrorRow | undefined} row */
 function isFailure({ response, status, hasOnlyErrors = false }, row) {
   return !response || hasOnlyErrors || status >= 500 || row?.action === "fail_fast";
+}
+
+/** Whether the request may have reached the provider, whose answer didn't arrive. @param {Outcome} outcome */
+function isUnanswered({ response, status, wasNotHandled }) {
+  return response ? GATEWAY_STATUSES.includes(status) : !wasNotHandled;
 }
 
 /** @param {Contract} contract @param {Outcome} outcome @param {ErrorRow | undefined} row */
@@ -59,5 +66,6 @@ exports.asksTooLong = asksTooLong;
 exports.findErrorRow = findErrorRow;
 exports.isFailure = isFailure;
 exports.isRetryable = isRetryable;
+exports.isUnanswered = isUnanswered;
 exports.pickDelayMs = pickDelayMs;
 exports.computeDelayMs = computeDelayMs;

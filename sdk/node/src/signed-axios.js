@@ -91,7 +91,8 @@ class SignedCall {
         if (addedHeaders.length) attemptConfig.headers = config.headers.concat(Object.fromEntries(addedHeaders));
         return this.#send(attemptConfig, contract, attempt.hidesRedirects);
       };
-      await makeCall(contract, request, send, startedAt);
+      const { verdict } = await makeCall(contract, request, send, startedAt);
+      if (verdict.isOutcomeUnknown) this.#response.isOutcomeUnknown = true;
     } catch (error) {
       // The adapter takes a signed timeout for a cancellation.
       if (!this.#error || (error instanceof TimeoutError && !error.cause)) {

@@ -13,6 +13,7 @@ const MAX_OPEN_BODIES = 2_000;
  * @property {boolean} callerTimeouts
  * @property {boolean} wholeCalls
  * @property {boolean} [refused]
+ * @property {boolean} [credentialFailures]
  * @property {boolean} [messages]
  * @property {boolean} [consumerState]
  * @property {boolean} [mergesUnserved] whether it is an older one, which gets calls without settings among the others
@@ -28,6 +29,7 @@ class Tally {
   #slowestSuccessMs = 0;
   #rescued = 0;
   #refused = 0;
+  #credentialFailures = 0;
   #ownTimeouts = 0;
   #lastOwnTimeout = { ms: 0, at: -Infinity };
   #bodyFailures = 0;
@@ -73,6 +75,12 @@ class Tally {
     this.countWholeCall("failed", ms);
   }
 
+  /** Counts a call that ended for want of the service's own credentials. @param {number} ms */
+  countCredentialFailure(ms) {
+    this.countError(ms);
+    this.#credentialFailures++;
+  }
+
   /** Only reports show it, because metrics end at the headers. @param {boolean} isTimeout */
   countBodyFailure(isTimeout) {
     this.#bodyFailures++;
@@ -106,6 +114,7 @@ class Tally {
       timeouts: counters.timeouts + this.#bodyTimeouts,
       ...(fields.attempts && { attempts, failed_attempts: failedAttempts }),
       ...(fields.refused && { refused: this.#refused }),
+      ...(fields.credentialFailures && { credential_failures: this.#credentialFailures }),
       ...(fields.latency && { latency: { buckets: [...this.#latency], sum_ms: Math.round(this.#sumMs) } }),
       ...(fields.wholeCalls && { whole_calls: this.#reportWholeCalls(longestOpenMs) }),
     };

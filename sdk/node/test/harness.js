@@ -37,6 +37,8 @@ const CAN = [
   "grants",
   "calendar-day",
   "graphql",
+  "credential-failures",
+  "unknown_outcomes",
 ];
 const ERRORS = {
   CircuitOpenError: "circuit_open",
@@ -46,6 +48,7 @@ const ERRORS = {
   TypeError: "network",
   AbortError: "cancelled",
   FetchError: "network",
+  NoTokenError: "credentials",
 };
 const FACES = { "node-fetch": nodeFetch, undici: undiciFetch };
 const REDIRECT_MODES = { follow: "follow", return: "manual" };
@@ -55,6 +58,13 @@ function buildDispatcher(proxy, tls) {
   if (!tls) return undefined;
   const [cert, key] = [readFileSync(tls.certificate), readFileSync(tls.key)];
   return new Agent({ connect: { ca: cert, cert, key } });
+}
+
+async function takeToken(script) {
+  const step = script.shift();
+  if (step?.fails) throw Object.assign(new Error("asked to fail"), { name: "NoTokenError" });
+  if (step?.after_ms) await sleep(step.after_ms);
+  return step?.token ?? step;
 }
 
 class Slot {
@@ -87,7 +97,7 @@ class Slot {
     this.fetch = this.integration.http("payments-api", {
       baseUrl: command.base_url,
       fetch: FACES[command.face],
-      credentials: command.credentials && (() => command.credentials.shift()),
+      credentials: command.credentials && (() => takeToken(command.credentials)),
       dispatcher: buildDispatcher(command.provider_proxy, command.tls),
     });
   }
@@ -111,7 +121,8 @@ class Slot {
       const incoming = { ...context, requestId: context.request_id };
       const init = { method, headers, signal, redirect: this.redirect };
       const response = await withTracing(incoming, () => this.fetch(path, init));
-      return { status: response.status, body: await response.text() };
+      const { isOutcomeUnknown } = response.verdict;
+      return { status: response.status, body: await response.text(), is_outcome_unknown: isOutcomeUnknown };
     } catch (error) {
       if (error instanceof RedirectError) return { error: "redirect" };
       if (!ERRORS[error.name]) throw error;

@@ -6,13 +6,14 @@ import os
 import socket
 import subprocess
 import sys
+import time
 
 import aiohttp
 import grpc
 import pytest
 import requests
 from conftest import wait_until
-from integration_registry import BearerToken, CircuitOpen, for_aiohttp, for_grpc
+from integration_registry import BearerToken, CircuitOpen, for_aiohttp, for_grpc, is_outcome_unknown
 from integration_registry.for_requests import LiveSession
 from readme_examples import EXAMPLES
 from sdk_contract.provider import Provider, Reply
@@ -78,6 +79,48 @@ def test_an_open_breaker_is_an_error_of_both_the_sdk_and_the_library(make_integr
         send(make_integration(circuit_breaker=FORCED_OPEN), "GET", "payments")
     assert isinstance(refusal.value, requests.RequestException | aiohttp.ClientError)
     assert provider.seen == []
+
+
+def test_a_call_without_credentials_has_failed_and_is_no_attempt(make_integration, provider, send):
+    def fetch_token():
+        raise LookupError("the token endpoint is down")
+
+    integration = make_integration()
+    with pytest.raises(LookupError):
+        send(integration, "GET", "a", BearerToken(fetch_token))
+    counters = integration.report(attempts=True, credential_failures=True)["counters"]["payments-api"]
+    assert [counters[name] for name in ("calls", "failures", "credential_failures", "attempts")] == [1, 1, 1, 0]
+
+
+def test_a_late_token_is_a_timeout_of_the_library(make_integration, provider, send):
+    def fetch_token():
+        time.sleep(0.4)
+        return "late"
+
+    integration = make_integration(timeouts=SHORT)
+    with pytest.raises((requests.ConnectTimeout, aiohttp.ServerTimeoutError)):
+        send(integration, "GET", "a", BearerToken(fetch_token))
+    assert integration.report(credential_failures=True)["counters"]["payments-api"]["credential_failures"] == 1
+    assert provider.seen == []
+
+
+def test_an_open_breaker_asks_for_no_credentials(make_integration, send):
+    with pytest.raises(CircuitOpen):
+        send(make_integration(circuit_breaker=FORCED_OPEN), "GET", "a", BearerToken(list[str]().pop))
+
+
+def test_a_duplicate_of_an_unanswered_attempt_is_marked(make_integration, provider, caplog):
+    async def post_with_aiohttp():
+        async with for_aiohttp.open_session(integration, "payments-api") as session, session.post("a") as response:
+            return response
+
+    integration = make_integration()
+    provider.will(*[Reply(cut=True), 409, 409] * 2)
+    with LiveSession(integration, "payments-api") as session, caplog.at_level("INFO", "integration_registry"):
+        responses = [session.post("a"), session.post("a")]
+        responses += [asyncio.run(post_with_aiohttp()), asyncio.run(post_with_aiohttp())]
+    assert [is_outcome_unknown(response) for response in responses] == [True, False] * 2
+    assert caplog.text.count("the outcome is unknown") == caplog.text.count("it was done before") == 2
 
 
 def test_credentials_are_refreshed_and_stay_at_their_origin(make_integration, provider, send):
@@ -206,6 +249,16 @@ def reserve(request, stock):
     if request.param == "sync":
         return reserve_blocking
     return lambda integration, kind="unary_unary": asyncio.run(reserve_async(integration, kind))
+
+
+@pytest.mark.parametrize(
+    ("first", "warnings"), [(Code.DEADLINE_EXCEEDED, 1), (Code.UNAVAILABLE, 1), (Code.INTERNAL, 0)]
+)
+def test_grpc_warns_of_a_duplicate_of_an_unanswered_attempt(make_integration, stock, reserve, caplog, first, warnings):
+    stock.codes = [first, Code.ABORTED]
+    with pytest.raises(grpc.RpcError):
+        reserve(make_integration())
+    assert caplog.text.count("the outcome is unknown") == warnings
 
 
 def test_grpc_repeats_a_call_with_the_same_key(make_integration, stock, reserve):

@@ -12,7 +12,7 @@ from tests.sdk.released.checkouts import COMMITS, TODAY
 
 NEW_OPTIONAL_ARGUMENTS = {
     "Integration.report": r"(caller_timeouts|refused): bool =, |whole_calls: bool \| None =, "
-    r"|, (messages|consumer_state): bool ="
+    r"|, (messages|consumer_state|credential_failures): bool ="
 }
 
 

@@ -18,6 +18,7 @@ from .registry import Integration, Registry
 from .settings import Settings, Unusable
 from .trace import tracing
 from .transport import VERDICT
+from .unknown_outcomes import is_outcome_unknown
 from .version import VERSION as __version__
 
 __all__ = [
@@ -42,6 +43,7 @@ __all__ = [
     "Verdict",
     "__version__",
     "forget",
+    "is_outcome_unknown",
     "process_once",
     "process_once_async",
     "schema",

@@ -3,13 +3,13 @@
 import math
 import time
 from contextvars import ContextVar
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
 import httpx
 
 from .body_progress import BodyProgress
-from .calls import Answered, Failed, Send, Verdict, counts_as_failure, judge_cancellation
+from .calls import Answered, Failed, Send, Verdict, counts_as_failure, is_unanswered, judge_cancellation
 from .settings import NO_LIMIT_MS, Contract
 
 CALL = "integration_registry.call"
@@ -79,11 +79,18 @@ class CallState:
     """The client's own total timeout, or else that for reads."""
     expired_timeout_s: float | None = None
     """The client's own timeout, if that has ended an attempt since the last answer."""
+    lacks_credentials: bool = False
+    """Whether the call has ended because the service's own credentials couldn't be obtained."""
+    has_unanswered_attempt: bool = False
 
-    def finish(self, verdict: Verdict) -> None:
+    def finish(self, verdict: Verdict) -> Verdict:
+        """Return the verdict, completed with what happened before the last request."""
         self.was_retried |= verdict.attempts > 1
         self.is_rejected = isinstance(verdict.result, Failed) and verdict.result.problem == "not_sent"
         self.last_result = None if self.is_rejected else verdict.result
+        if self.has_unanswered_attempt and verdict.action == "skip_as_duplicate":
+            return replace(verdict, is_outcome_unknown=True)
+        return verdict
 
     def cancel(self, attempt: Send) -> None:
         assert self.contract
@@ -102,6 +109,7 @@ class CallState:
         self.expired_timeout_s = attempt.expired_timeout_s or self.expired_timeout_s
         if isinstance(result, Answered):
             self.expired_timeout_s = None
+        self.has_unanswered_attempt |= is_unanswered(result)
         self.last_result = result if counts_as_failure(self.contract, result) else None
 
     @property

@@ -19,6 +19,8 @@ REPEATABLE = SAFE | {"PUT", "DELETE"}
 # Actions for errors that a retry cannot fix.
 FINAL_ACTIONS = frozenset({"fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate"})
 RETRY_ACTIONS = frozenset({"back_off_retry_after", "retry_with_backoff"})
+# A gateway sends these when the provider didn't answer it.
+GATEWAY_STATUSES = frozenset({502, 504})
 LONGEST_RETRY_AFTER_S = 86_400.0
 # Without a total time, a provider could otherwise hold a call for a day.
 PATIENCE_S = 60.0
@@ -82,6 +84,11 @@ class Ticket:
 
 
 @dataclass(frozen=True, slots=True)
+class Authorize:
+    """Get the credentials for the next attempt, before it takes a place in the breaker or in a limit."""
+
+
+@dataclass(frozen=True, slots=True)
 class Refresh:
     """Get new credentials. The result is whether there are any."""
 
@@ -113,7 +120,7 @@ class Failed:
 
 _NOT_SENT = Failed("not_sent")
 
-Command = Send | Wait | Refresh
+Command = Send | Wait | Authorize | Refresh
 Result = Answered | Failed | bool | None
 
 
@@ -126,6 +133,7 @@ class RequestTraits:
     can_refresh: bool = False
     has_same_body: Callable[[], bool] = lambda: True
     """Whether another attempt would send the bytes of the first."""
+    has_credentials: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,6 +146,8 @@ class Verdict:
     code: str | None = None
     stopped_by: str = ""
     """What prevented a further retry: retries, budget, time, circuit, limit, credentials, unsafe."""
+    is_outcome_unknown: bool = False
+    """Whether the action is `skip_as_duplicate` after an unanswered attempt, which may still run or have failed."""
 
 
 class Gate(Protocol):
@@ -170,6 +180,8 @@ def converse(
     queued_s = 0.0
     while last is None or traits.has_same_body():
         asked_at = clock()
+        if traits.has_credentials:
+            yield Authorize()
         entered = yield from _enter(contract, gate, ends_at, clock, is_first=last is None)
         if not isinstance(entered, Permit):
             if last is None:
@@ -289,6 +301,13 @@ def counts_as_failure(contract: Contract, result: Answered | Failed) -> bool:
         return True
     row = row_for(contract, result)
     return result.status >= 500 or (row is not None and row.action == "fail_fast")
+
+
+def is_unanswered(result: Answered | Failed) -> bool:
+    """Whether the request may have reached the provider, whose answer didn't arrive."""
+    if isinstance(result, Failed):
+        return result.problem in ("timeout", "broken")
+    return result.status in GATEWAY_STATUSES
 
 
 def _wants_refresh(contract: Contract, traits: RequestTraits, result: Answered | Failed) -> bool:

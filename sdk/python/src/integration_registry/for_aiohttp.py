@@ -27,6 +27,7 @@ from .integration import Integration, Outlet
 from .libraries import describe_old_library, warn_if_old
 from .policy import Exchange, Policy, list_changed_headers, read_answer
 from .settings import limit_or_none
+from .unknown_outcomes import mark_response
 
 try:
     from aiohttp import ClientHandlerType
@@ -177,7 +178,7 @@ async def _apply_policy(
     exchange = _Exchange(request, handler, payloads, call, is_full=policy.is_full)
     request.exchange, request.follows_settings = exchange, True
     try:
-        await policy.run_async(call, exchange, exchange.attempt)
+        verdict = await policy.run_async(call, exchange, exchange.attempt)
         if exchange.response is not None:
             call.body = watch_body(exchange.response, exchange.own_timeout)
     except BaseException as error:
@@ -194,6 +195,7 @@ async def _apply_policy(
     if exchange.error is not None:
         raise exchange.error
     assert exchange.response is not None
+    mark_response(exchange.response, verdict)
     if 300 < exchange.response.status < 400:
         chain.note_redirect(call)
     _limit_body_time(exchange.response, call)

@@ -1,6 +1,7 @@
 """gRPC channels and interceptors that apply the settings to unary calls."""
 
 import asyncio
+import logging
 import math
 import threading
 import time
@@ -19,7 +20,7 @@ from .call_state import CallState
 from .calls import FINAL_ACTIONS, RETRY_ACTIONS, Answered, Failed, RequestTraits, Send, Wait, converse
 from .integration import Integration, Outlet
 from .libraries import warn_if_old
-from .policy import sleep, sleep_async
+from .policy import UNKNOWN_OUTCOME, sleep, sleep_async
 from .settings import Contract, limit_or_none
 
 __all__ = ["Rejected", "async_interceptors", "intercept"]
@@ -35,6 +36,8 @@ STREAMS = "the live settings don't apply to streaming calls; pass allow_streams=
 DEADLINE_SLACK_S = 0.05
 """gRPC rounds deadlines, and the server may notice one first."""
 _RANDOM = SystemRandom()
+
+log = logging.getLogger("integration_registry")
 
 
 _METHOD_SETTINGS: dict[tuple[str, str], tuple[Contract, Contract]] = {}
@@ -350,13 +353,16 @@ def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata
                 if is_excused and isinstance(outcome, Failed):
                     command.expired_timeout_s = timeout
                 call.end_attempt(command, outcome)
+                # gRPC has one code for a refused and a broken connection.
+                call.has_unanswered_attempt |= code == grpc.StatusCode.UNAVAILABLE
                 command = commands.send(outcome)
             else:
                 assert isinstance(command, Wait)
                 yield command
                 command = next(commands)
     except StopIteration as end:
-        call.finish(end.value)
+        if call.finish(end.value).is_outcome_unknown:
+            log.warning("%s answered %s: %s", contract.name, code.name, UNKNOWN_OUTCOME)
     except GeneratorExit as cancellation:
         call.interrupt(cancellation)
         raise

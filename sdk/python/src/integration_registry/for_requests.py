@@ -27,6 +27,7 @@ from .policy import Exchange, Policy, list_changed_headers, read_answer
 from .requests_errors import AttemptTimeout, BrokenBody, widen_stream_errors
 from .settings import limit_or_none
 from .stacked_retries import warn_of_retries
+from .unknown_outcomes import mark_response
 from .urllib3_body import read_ahead, watch_body
 from .urllib3_deadline import TIMER, SignedTimer, Timer, add_deadlines, has_own_retries
 
@@ -159,7 +160,7 @@ class _PolicyAdapter(BaseAdapter):
         call.has_hooks = bool(request.hooks.get("response"))
         exchange = _Exchange(request, send, timeout, call, policy, has_deadlines=isinstance(self._adapter, HTTPAdapter))
         try:
-            policy.run(call, exchange, exchange.attempt)
+            verdict = policy.run(call, exchange, exchange.attempt)
         except BaseException as error:
             exchange.discard()
             if type(error) not in _OWN_ERRORS:
@@ -172,6 +173,7 @@ class _PolicyAdapter(BaseAdapter):
         if exchange.error is not None:
             raise exchange.error
         assert exchange.response is not None
+        mark_response(exchange.response, verdict)
         if exchange.response.is_redirect:
             self._chain.note_redirect(call)
         if stream and policy.is_full and errors.HAS_WIDE_TYPES:
@@ -242,6 +244,9 @@ class _Exchange(Exchange):
         request.stream = httpx.ByteStream(_read_body(self._request.body))
         request.read()
         return request
+
+    def build_unsent_error(self, message: str) -> Exception:
+        return requests.ConnectTimeout(message, request=self._request)
 
     def attempt(self, command: Send, signed: httpx.Request | None) -> Answered | Failed:
         self.discard()

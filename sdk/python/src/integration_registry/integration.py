@@ -15,7 +15,7 @@ import httpx
 from . import forks
 from .acceptance import Held
 from .call_state import CallState
-from .calls import Answered
+from .calls import Answered, Failed
 from .client import AsyncClient, Client, async_connections, connections
 from .credentials import Credentials
 from .durations import Durations
@@ -151,6 +151,9 @@ class Outlet:
             if not self.has_unserved_calls:
                 self.has_unserved_calls = True
                 self.integration.registry.report_soon()
+        if call.lacks_credentials:
+            self._count_credential_failure(call, durations)
+            return
         if call.is_rejected:
             self.line.count_rejection(call.contract)
         elif call.last_result is None:
@@ -167,6 +170,16 @@ class Outlet:
         if call.has_unexpected_redirect:
             log.warning("%s answered %s, and the redirect was not followed: the call has failed", self.name, outcome)
 
+    def _count_credential_failure(self, call: CallState, durations: Durations) -> None:
+        assert call.contract
+        now = time.monotonic()
+        self.line.count_credential_failure(call.contract)
+        durations.add_call(call, now, failed=True)
+        if call.last_result == Failed("timeout"):
+            self.stats.note("timeout", failed=True, seconds=now - call.started_at)
+        else:
+            self.stats.note("not_sent", failed=True, seconds=None)
+
     def report_breaker(self, contract: Contract, *, caller_timeouts: bool) -> dict[str, Any]:
         state, seconds = self.line.breaker(contract)
         breaker: dict[str, Any] = {"state": state, "since": iso(datetime.now(UTC) - timedelta(seconds=seconds))}
@@ -182,6 +195,7 @@ class Outlet:
         attempts: bool,
         whole_calls: bool = False,
         refused: bool = False,
+        credential_failures: bool = False,
         is_last: bool = False,
         unserved: bool = False,
     ) -> dict[str, Any]:
@@ -199,6 +213,8 @@ class Outlet:
             del counters["attempts"], counters["failed_attempts"]
         if not refused:
             del counters["refused"]
+        if not credential_failures:
+            del counters["credential_failures"]
         if self.merges_unserved_calls and not unserved:
             _add_totals(counters, self.report_counters(latency=latency, attempts=attempts, unserved=True))
         return counters
@@ -382,6 +398,7 @@ class Integration:
         is_last: bool = False,
         messages: bool = False,
         consumer_state: bool = False,
+        credential_failures: bool = False,
     ) -> dict[str, Any]:
         """Return this integration's part of the report. Older registries refuse the optional fields."""
         follower = self._follower
@@ -405,7 +422,12 @@ class Integration:
             "breakers": breakers,
             "counters": {
                 outlet.name: outlet.report_counters(
-                    latency=latency, attempts=attempts, whole_calls=bool(whole_calls), refused=refused, is_last=is_last
+                    latency=latency,
+                    attempts=attempts,
+                    whole_calls=bool(whole_calls),
+                    refused=refused,
+                    credential_failures=credential_failures,
+                    is_last=is_last,
                 )
                 for outlet in outlets
                 if outlet.merges_unserved_calls or not outlet.is_unserved

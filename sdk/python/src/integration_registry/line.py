@@ -36,7 +36,10 @@ class Counters:
     rejected: int = 0
     timeouts: int = 0
     refused: int = 0
-    """Only for reports."""
+    credential_failures: int = 0
+
+
+REPORT_ONLY_COUNTERS = ("refused", "credential_failures")
 
 
 class Line:
@@ -69,6 +72,16 @@ class Line:
         if before != after or needs_share:
             self._changed()
         return admission
+
+    def is_open(self, contract: Contract) -> bool:
+        """Return whether the circuit breaker rejects every attempt now."""
+        now = self._clock()
+        with self._lock:
+            before = self._breaker.last_state
+            state, _ = self._breaker.state(contract.breaker, now)
+        if state != before:
+            self._changed()
+        return state in ("open", "forced_open")
 
     def _admit(self, contract: Contract, ticket: Ticket, now: float, *, is_first: bool) -> Permit | Wait | Exception:
         permit = self._breaker.admit(contract.breaker, now, ticket.seconds_left)
@@ -184,6 +197,13 @@ class Line:
             counters.failures += failed
             counters.refused += is_refused
 
+    def count_credential_failure(self, contract: Contract) -> None:
+        with self._lock:
+            counters = self._select_counters(contract)
+            counters.calls += 1
+            counters.failures += 1
+            counters.credential_failures += 1
+
     def count_rejection(self, contract: Contract | None = None) -> None:
         with self._lock:
             self._select_counters(contract).rejected += 1
@@ -199,7 +219,7 @@ class Line:
         """Return the totals of all calls, with or without settings."""
         unserved = self.report_counters(unserved=True)
         served = self.report_counters(unserved=False)
-        return {name: count + unserved[name] for name, count in served.items() if name != "refused"}
+        return {name: count + unserved[name] for name, count in served.items() if name not in REPORT_ONLY_COUNTERS}
 
     def report_counters(self, *, unserved: bool) -> dict[str, int]:
         with self._lock:

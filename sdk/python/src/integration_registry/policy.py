@@ -16,8 +16,10 @@ import httpx
 from . import retry_after, spans, trace
 from .call_state import CallState, get_origin
 from .calls import (
+    FAIR_PART,
     SAFE,
     Answered,
+    Authorize,
     Command,
     ErrorsWithoutData,
     Failed,
@@ -39,6 +41,8 @@ from .settings import Contract, Tracing
 from .stacked_retries import RetryDetector
 
 TRIO_POLL_S = 0.005
+LATE_CREDENTIALS = "the credentials didn't arrive within the total time of the call"
+UNKNOWN_OUTCOME = "an earlier attempt got no answer, so the outcome is unknown; check whether the work was done"
 
 log = logging.getLogger("integration_registry")
 _RANDOM = SystemRandom()  # random also in forked processes, so that they do not wait for the same times
@@ -85,6 +89,10 @@ class Exchange:
         headers = [(_encode(name), _encode(value)) for name, value in self.headers.items()]
         return httpx.Request(self.method, str(self.url), headers=headers, stream=httpx.ByteStream(b""))
 
+    def build_unsent_error(self, message: str) -> Exception:
+        """Return the library's error for a request whose time was over before it could be sent."""
+        return OutOfTime(message)
+
 
 Attempt = Callable[[Send, httpx.Request | None], Answered | Failed]
 """Sends one attempt. The request is the copy with the credentials, if there are any."""
@@ -116,18 +124,19 @@ class Policy:
     def run(self, call: CallState, exchange: Exchange, attempt: Attempt) -> Verdict:
         """Make all attempts. Raises if none may be made."""
         credentials = self._select_credentials(call, exchange)
-        commands = self._converse(call, exchange, can_refresh=credentials is not None)
+        commands = self._converse(call, exchange, has_credentials=credentials is not None)
         signed = None
         try:
             command = next(commands)
             while True:
                 result: Result = None
-                if isinstance(command, Send):
+                if isinstance(command, Authorize):
+                    signed = _sign(call, exchange, credentials) if credentials and self._may_send(call) else None
+                elif isinstance(command, Send):
                     call.body = None
-                    if credentials:
+                    if credentials and signed is None:
                         command.is_queued = True
-                        signed = exchange.copy_for_credentials()
-                        credentials.apply(signed)
+                        signed = _sign(call, exchange, credentials)
                         command.start(time.monotonic())
                     try:
                         result = attempt(command, signed)
@@ -136,9 +145,11 @@ class Policy:
                         raise
                     call.end_attempt(command, result)
                 elif isinstance(command, Wait):
+                    signed = None  # a signature may expire meanwhile
                     sleep(command)
                 elif credentials and signed:
-                    result = credentials.refresh(signed)
+                    with _watch_blocking_credentials(call, exchange):
+                        result = credentials.refresh(signed)
                 command = commands.send(result)
         except StopIteration as end:
             verdict: Verdict = end.value
@@ -151,19 +162,21 @@ class Policy:
 
     async def run_async(self, call: CallState, exchange: Exchange, attempt: AsyncAttempt) -> Verdict:
         credentials = self._select_credentials(call, exchange)
-        commands = self._converse(call, exchange, can_refresh=credentials is not None)
+        commands = self._converse(call, exchange, has_credentials=credentials is not None)
         signed = None
         try:
             command = next(commands)
             while True:
                 result: Result = None
-                if isinstance(command, Send):
+                if isinstance(command, Authorize):
+                    signed = None
+                    if credentials and self._may_send(call):
+                        signed = await _sign_async(call, exchange, credentials)
+                elif isinstance(command, Send):
                     call.body = None
-                    if credentials:
+                    if credentials and signed is None:
                         command.is_queued = True
-                        signed = exchange.copy_for_credentials()
-                        with _limit_credentials_time(call):
-                            await credentials.apply_async(signed)
+                        signed = await _sign_async(call, exchange, credentials)
                         command.start(time.monotonic())
                     try:
                         result = await attempt(command, signed)
@@ -172,6 +185,7 @@ class Policy:
                         raise
                     call.end_attempt(command, result)
                 elif isinstance(command, Wait):
+                    signed = None  # a signature may expire meanwhile
                     await sleep_async(command)
                 elif credentials and signed:
                     with _limit_credentials_time(call):
@@ -186,8 +200,13 @@ class Policy:
         finally:
             commands.close()
 
+    def _may_send(self, call: CallState) -> bool:
+        """A call that an open breaker rejects needs no credentials."""
+        assert call.contract
+        return not self.rules.line.is_open(call.contract)
+
     def _converse(
-        self, call: CallState, exchange: Exchange, *, can_refresh: bool
+        self, call: CallState, exchange: Exchange, *, has_credentials: bool
     ) -> Generator[Command, Result, Verdict]:
         if call.contract is None:
             call.contract = self._select_settings(call, exchange)
@@ -201,7 +220,13 @@ class Policy:
         if call.has_hooks and not may_retry and contract.retry.attempt_timeout_ms is None:
             call.is_streamed = True  # no setting needs the body before the hooks run
         call.expects_redirects |= not self.is_full
-        traits = RequestTraits(exchange.method, self._add_key(exchange, contract), can_refresh, exchange.has_same_body)
+        traits = RequestTraits(
+            exchange.method,
+            has_key=self._add_key(exchange, contract),
+            can_refresh=has_credentials,
+            has_same_body=exchange.has_same_body,
+            has_credentials=has_credentials,
+        )
         commands = converse(contract, traits, line, clock=time.monotonic, random=_RANDOM, ends_at=call.ends_at)
         tracing = self.rules.tracing()
         try:
@@ -224,7 +249,7 @@ class Policy:
         except (CircuitOpen, LimitReached):
             call.is_rejected = True
             raise
-        call.finish(verdict)
+        verdict = call.finish(verdict)
         self._detector.remember(fingerprint, verdict.result)
         _log_verdict(verdict, contract)
         if exchange.error is not None and (self.is_full or verdict.attempts > 1):
@@ -301,13 +326,50 @@ def _encode(text: str | bytes) -> bytes:
     return text if isinstance(text, bytes) else text.encode(errors="surrogateescape")
 
 
+def _sign(call: CallState, exchange: Exchange, credentials: Credentials) -> httpx.Request:
+    request = exchange.copy_for_credentials()
+    with _watch_blocking_credentials(call, exchange):
+        credentials.apply(request)
+    return request
+
+
+async def _sign_async(call: CallState, exchange: Exchange, credentials: Credentials) -> httpx.Request:
+    request = exchange.copy_for_credentials()
+    with _limit_credentials_time(call):
+        await credentials.apply_async(request)
+    return request
+
+
+@contextmanager
+def _watch_credentials(call: CallState) -> Iterator[None]:
+    """Note a failure of the credentials. A cancellation is one if they had most of the call's time."""
+    asked_at = time.monotonic()
+    try:
+        yield
+    except BaseException as error:
+        has_had_fair_time = time.monotonic() - asked_at >= FAIR_PART * (call.ends_at - call.started_at)
+        call.lacks_credentials = isinstance(error, Exception) or has_had_fair_time
+        raise
+
+
+@contextmanager
+def _watch_blocking_credentials(call: CallState, exchange: Exchange) -> Iterator[None]:
+    """A blocking function can't be interrupted, so its time is checked afterwards."""
+    had_time = time.monotonic() < call.ends_at
+    with _watch_credentials(call):
+        yield
+        if had_time and time.monotonic() >= call.ends_at:
+            raise exchange.build_unsent_error(f"{LATE_CREDENTIALS}; the request was not sent")
+
+
 @contextmanager
 def _limit_credentials_time(call: CallState) -> Iterator[None]:
-    with anyio.move_on_after(call.ends_at - time.monotonic()):
-        yield
-        return
-    call.last_result = Failed("timeout")
-    raise OutOfTime("the credentials didn't arrive within the total time of the call")
+    with _watch_credentials(call):
+        with anyio.move_on_after(call.ends_at - time.monotonic()):
+            yield
+            return
+        call.last_result = Failed("timeout")
+        raise OutOfTime(LATE_CREDENTIALS)
 
 
 _LEVELS = {
@@ -323,5 +385,5 @@ def _log_verdict(verdict: Verdict, contract: Contract) -> None:
     """Log errors for which the error table requires it."""
     if verdict.action not in _LEVELS or not isinstance(verdict.result, Answered):
         return
-    level, advice = _LEVELS[verdict.action]
+    level, advice = (logging.WARNING, UNKNOWN_OUTCOME) if verdict.is_outcome_unknown else _LEVELS[verdict.action]
     log.log(level, "%s answered %d %s: %s", contract.name, verdict.result.status, verdict.code or "", advice)

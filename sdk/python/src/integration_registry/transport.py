@@ -126,6 +126,10 @@ class _Exchange(Exchange):
         request.extensions = dict(self._request.extensions)
         return request
 
+    def build_unsent_error(self, message: str) -> Exception:
+        error_type: type[Exception] = self._httpx.PoolTimeout if self._is_full else self._httpx.ConnectTimeout
+        return error_type(f"{self._name}: {message}")
+
     def is_instrumented(self) -> bool:
         send = getattr(self._transport, "handle_request", None) or self._transport.handle_async_request
         return spans.is_instrumented(send, "httpx")

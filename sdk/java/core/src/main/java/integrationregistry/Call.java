@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +62,7 @@ final class Call<T> implements AutoCloseable {
   private boolean isRepeatable;
   private String bearer;
   private boolean wasRefreshed;
+  private boolean isTokenLate;
   private boolean isLastAttempt;
   private HttpResponse<T> response;
   private IOException error;
@@ -140,8 +142,27 @@ final class Call<T> implements AutoCloseable {
   /** Returns whether an attempt can start now. Throws if the first attempt for a URL is rejected. */
   boolean admit() throws IOException {
     boolean isAuthorized = credentials != null && credentials.allows(request.uri(), endpoint);
-    bearer = isAuthorized ? credentials.token.value() : null;
+    bearer = isAuthorized ? obtainToken(credentials.token::value) : null;
+    if (isTokenLate) {
+      progress.markCredentialsMissing();
+      throw new HttpTimeoutException(contract.name() + ": the credentials didn't arrive in time");
+    }
     return progress.admit();
+  }
+
+  /** The supplier isn't interrupted, so its time is checked afterwards. */
+  private String obtainToken(Supplier<String> source) {
+    boolean hadTime = !progress.isTimeOver();
+    try {
+      String token = source.get();
+      isTokenLate |= hadTime && progress.isTimeOver();
+      return token;
+    } catch (Exception e) { // other languages of the JVM also throw checked exceptions here
+      if (!Thread.currentThread().isInterrupted()) {
+        progress.markCredentialsMissing();
+      }
+      throw e;
+    }
   }
 
   HttpRequest startAttempt() {
@@ -234,11 +255,11 @@ final class Call<T> implements AutoCloseable {
       LOG.warn("{} returned {}, and the redirect was not followed: the call failed", contract.name(), status);
     }
     progress.receiveStatus(status);
-    progress.logAction(status, action);
+    progress.receiveAction(status, action);
     boolean isListed = contract.retry().onStatuses().contains(status);
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && bearer != null && !wasRefreshed) {
       wasRefreshed = true;
-      credentials.token.renew(bearer);
+      obtainToken(() -> credentials.token.renew(bearer));
       if (!canResend() || (!isRepeatable && mayBeRedirected())) {
         progress.finish();
       }
@@ -265,7 +286,11 @@ final class Call<T> implements AutoCloseable {
     } else {
       progress.endAttempt(true, false);
     }
-    if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent(failure))) {
+    boolean mayHaveArrived = !wasNotSent(failure);
+    if (mayHaveArrived) {
+      progress.markUnanswered();
+    }
+    if (contract.retry().onNetworkErrors() && (isRepeatable || !mayHaveArrived)) {
       retry(Optional.empty());
     } else {
       progress.finish();
@@ -279,7 +304,7 @@ final class Call<T> implements AutoCloseable {
     if (response == null) {
       throw error;
     }
-    return redirects.addHistory(response);
+    return redirects.addHistory(progress.isOutcomeUnknown() ? Duplicates.mark(response) : response);
   }
 
   @Override

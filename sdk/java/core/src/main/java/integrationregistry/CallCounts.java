@@ -25,6 +25,7 @@ final class CallCounts {
   private long rejected;
   private long timeouts;
   private long refused;
+  private long credentialFailures;
   private long reportOnlyFailures;
   private long reportOnlyTimeouts;
   private long slowestSuccessNanos;
@@ -53,6 +54,10 @@ final class CallCounts {
 
   synchronized void countRefusal() {
     refused++;
+  }
+
+  synchronized void countCredentialFailure() {
+    credentialFailures++;
   }
 
   synchronized void countCancellation() {
@@ -124,6 +129,7 @@ final class CallCounts {
     sum.retries += retries;
     sum.rejected += rejected;
     sum.refused += refused;
+    sum.credentialFailures += credentialFailures;
     sum.timeouts += timeouts;
     sum.reportOnlyFailures += reportOnlyFailures;
     sum.reportOnlyTimeouts += reportOnlyTimeouts;
@@ -147,6 +153,9 @@ final class CallCounts {
     }
     if (fields.refused()) {
       report.put("refused", refused);
+    }
+    if (fields.credentialFailures()) {
+      report.put("credential_failures", credentialFailures);
     }
     if (fields.latency()) {
       report.put("latency", Map.of("buckets", latencyBuckets.clone(), "sum_ms", Math.round(sumMs)));

@@ -18,6 +18,10 @@ final class CallProgress {
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
   private static final Set<ErrorAction> LOGGED_ACTIONS =
       Set.of(ErrorAction.FIX_REQUEST, ErrorAction.ALERT_AND_STOP, ErrorAction.CHECK_RESOURCE, ErrorAction.ESCALATE);
+  /** A gateway sends these when the provider didn't answer it. */
+  private static final Set<Integer> GATEWAY_STATUSES = Set.of(502, 504);
+  private static final String UNKNOWN_OUTCOME =
+      "an earlier attempt got no answer, so the outcome is unknown; check whether the work was done";
   /** A call that has spent this part of its total time in the queue didn't leave the provider its time. */
   private static final double QUEUED_PART = 0.1;
   /** An attempt that the caller ends has failed if the provider had this part of its signed time. */
@@ -56,6 +60,10 @@ final class CallProgress {
   private boolean wasRetried;
   private boolean isCancelled;
   private boolean lacksAddress;
+  private boolean lacksCredentials;
+  private boolean hasUnansweredAttempt;
+  private boolean isOutcomeUnknown;
+  private boolean countsAttemptsAtEnd;
   /** The caller's own timeout, or 0 if it has none or its library hides it. */
   private long shownTimeoutNanos;
   /** The caller's own timeout if it ended an attempt, or else 0. */
@@ -151,7 +159,9 @@ final class CallProgress {
       isDone = true;
     }
     if (permit != null) {
-      counts.countAttempt(attempts > 0);
+      if (!countsAttemptsAtEnd) {
+        counts.countAttempt(attempts > 0);
+      }
       leaveQueue();
     }
     return permit != null;
@@ -187,6 +197,8 @@ final class CallProgress {
     wasRetried = retries > 0;
     hasHeaders = false;
     isRefused = false;
+    lacksCredentials = false;
+    isOutcomeUnknown = false;
     attemptStartedAt = System.nanoTime();
     attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
   }
@@ -225,7 +237,34 @@ final class CallProgress {
     }
   }
 
+  /** For a client that gets its credentials within an attempt, which is none if they fail. */
+  void countAttemptsAtEnd() {
+    countsAttemptsAtEnd = true;
+  }
+
+  private void countEndedAttempt() {
+    if (countsAttemptsAtEnd) {
+      counts.countAttempt(attempts > 1);
+    }
+  }
+
+  /** Notes that the service's own credentials couldn't be obtained, and returns the breaker's permit unused. */
+  void markCredentialsMissing() {
+    if (permit != null) {
+      gate.cancel(permit, Gate.Excuse.QUEUED, attemptStartedAt);
+      permit = null;
+    }
+    lacksCredentials = true;
+    hasFailed = true;
+    isRefused = false;
+  }
+
+  boolean isTimeOver() {
+    return deadline - System.nanoTime() <= 0;
+  }
+
   private void excuseAttempt(Gate.Excuse excuse) {
+    countEndedAttempt();
     if (excuse != Gate.Excuse.CANCELLED) {
       counts.countTimeout();
     }
@@ -243,6 +282,7 @@ final class CallProgress {
   }
 
   void endAttempt(boolean failed, boolean timedOut) {
+    countEndedAttempt();
     if (failed) {
       counts.countFailedAttempt();
     }
@@ -256,6 +296,16 @@ final class CallProgress {
 
   void receiveStatus(int status) {
     isRefused = status == 401 || status == 403 || status == 429;
+    hasUnansweredAttempt |= GATEWAY_STATUSES.contains(status);
+  }
+
+  /** Notes that the request may have reached the provider, whose answer didn't arrive. */
+  void markUnanswered() {
+    hasUnansweredAttempt = true;
+  }
+
+  boolean isOutcomeUnknown() {
+    return isOutcomeUnknown;
   }
 
   private void countRefusal() {
@@ -265,7 +315,11 @@ final class CallProgress {
   }
 
   /** The action may be null. */
-  void logAction(Object status, ErrorAction action) {
+  void receiveAction(Object status, ErrorAction action) {
+    isOutcomeUnknown = hasUnansweredAttempt && action == ErrorAction.SKIP_AS_DUPLICATE;
+    if (isOutcomeUnknown) {
+      LOG.warn("{} returned {}: {}", contract.name(), status, UNKNOWN_OUTCOME);
+    }
     if (action != null && LOGGED_ACTIONS.contains(action)) {
       LOG.warn("{} returned {}: {}", contract.name(), status, action);
     }
@@ -339,6 +393,9 @@ final class CallProgress {
     if (isDone || hasTimedOut || hasFailedSoFar) {
       counts.countEndedCall(hasFailed, wasRetried, System.nanoTime() - startedAt);
       countRefusal();
+      if (lacksCredentials) {
+        counts.countCredentialFailure();
+      }
     } else if (isCancelled) {
       counts.countCancellation();
     }

@@ -41,6 +41,8 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
   private Listener<R> listener;
   private Q request;
   private Attempt attempt;
+  /** Those of the current attempt, or null. */
+  private WatchedCallCredentials credentials;
   private boolean wasRefreshed;
   private boolean isClosed;
 
@@ -57,6 +59,9 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     long callerNanos = Math.min(computeNanosLeft(options.getDeadline()), computeNanosLeft(context.getDeadline()));
     progress = new CallProgress(contract, gate, callerNanos);
     progress.showOwnTimeout(callerNanos);
+    if (options.getCredentials() != null) {
+      progress.countAttemptsAtEnd();
+    }
   }
 
   @Override
@@ -137,6 +142,10 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     if (contract.timeouts().limitsHeaders()) {
       attemptOptions = attemptOptions.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS);
     }
+    if (options.getCredentials() != null) {
+      credentials = new WatchedCallCredentials(options.getCredentials());
+      attemptOptions = attemptOptions.withCallCredentials(credentials);
+    }
     var attemptHeaders = new Metadata();
     attemptHeaders.merge(headers);
     attempt = new Attempt(channel.newCall(method, attemptOptions));
@@ -158,15 +167,14 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     attempt.status = status;
     attempt.trailers = trailers;
     ErrorAction action = GrpcCodes.findAction(contract, code);
-    boolean hasFailed = GrpcCodes.toStatus(code) >= 500 || action == ErrorAction.FAIL_FAST;
-    if (code == Status.Code.DEADLINE_EXCEEDED) {
-      progress.checkOwnDeadline();
-      progress.endTimedOutAttempt(false);
+    if (credentials != null && credentials.areMissing()) {
+      progress.markCredentialsMissing();
     } else {
-      progress.endAttempt(hasFailed, false);
+      recordAttempt(code, action);
     }
-    progress.receiveStatus(GrpcCodes.toStatus(code));
-    progress.logAction(code, action);
+    if (progress.isOutcomeUnknown()) {
+      trailers.put(createKey(Duplicates.OUTCOME_UNKNOWN_HEADER), "true");
+    }
     boolean canRefresh = options.getCredentials() != null && !wasRefreshed;
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && canRefresh) {
       wasRefreshed = true;
@@ -176,6 +184,21 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
       progress.finish();
     }
     proceed();
+  }
+
+  private void recordAttempt(Status.Code code, ErrorAction action) {
+    boolean hasFailed = GrpcCodes.toStatus(code) >= 500 || action == ErrorAction.FAIL_FAST;
+    if (code == Status.Code.DEADLINE_EXCEEDED) {
+      progress.checkOwnDeadline();
+      progress.endTimedOutAttempt(false);
+    } else {
+      progress.endAttempt(hasFailed, false);
+    }
+    if (code == Status.Code.UNAVAILABLE) {
+      progress.markUnanswered(); // gRPC has one code for a refused and a broken connection
+    }
+    progress.receiveStatus(GrpcCodes.toStatus(code));
+    progress.receiveAction(code, action);
   }
 
   /** A pushback that is negative or not a number means that the provider wants no retry. */

@@ -85,11 +85,21 @@ public final class LiveFeignCapability implements Capability {
       });
       return readAhead(call, answer);
     });
+    if (call.isOutcomeUnknown()) {
+      response = markOutcomeUnknown(response);
+    }
     if (response.body() == null || response.body().isRepeatable()) {
       call.end(null);
       return response;
     }
     return response.toBuilder().body(call.watch(response.body().asInputStream()), response.body().length()).build();
+  }
+
+  private static Response markOutcomeUnknown(Response response) {
+    Map<String, Collection<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    headers.putAll(response.headers());
+    headers.put(Duplicates.OUTCOME_UNKNOWN_HEADER, List.of("true"));
+    return response.toBuilder().headers(headers).build();
   }
 
   private static Transport.Reply<Response> readAhead(StreamedCall<Response> call, Response answer) throws IOException {

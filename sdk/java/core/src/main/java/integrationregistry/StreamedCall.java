@@ -77,6 +77,11 @@ public final class StreamedCall<T extends AutoCloseable> {
     call.progress.markAddressMissing();
   }
 
+  /** Returns whether the adapter must add {@link Duplicates#OUTCOME_UNKNOWN_HEADER} to the response. */
+  public boolean isOutcomeUnknown() {
+    return call.progress.isOutcomeUnknown();
+  }
+
   /** Makes the current attempt the last one. */
   public void forbidResending() {
     call.forbidResending();

@@ -45,6 +45,7 @@ import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.web.client.ResourceAccessException;
@@ -61,7 +62,7 @@ public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
-          + "deadlines warnings modes base_url graphql "
+          + "deadlines warnings modes base_url graphql credential-failures unknown_outcomes "
           + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
   /** The harness whose call this thread makes. */
   private static final ThreadLocal<Harness> CALLER = new ThreadLocal<>();
@@ -163,7 +164,7 @@ public final class Harness {
     }
     if (command.has("credentials")) {
       Iterator<JsonNode> tokens = command.path("credentials").elements();
-      client = client.withCredentials(() -> tokens.next().asText());
+      client = client.withCredentials(() -> takeToken(tokens.next()));
     }
     if (command.path("redirects").asText().equals("return")) {
       client = client.withRedirects(Redirects.RETURN);
@@ -185,6 +186,23 @@ public final class Harness {
     }
     return Map.of();
   }
+
+  private static String takeToken(JsonNode step) {
+    if (step.has("fails")) {
+      throw new NoTokenException();
+    }
+    if (!step.has("after_ms")) {
+      return step.textValue();
+    }
+    try {
+      Thread.sleep(step.get("after_ms").asLong());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return step.get("token").asText();
+  }
+
+  private static final class NoTokenException extends RuntimeException {}
 
   private AnnotationConfigApplicationContext newContext(JsonNode command) {
     var applicationContext = new AnnotationConfigApplicationContext();
@@ -267,8 +285,8 @@ public final class Harness {
     JsonNode incoming = command.path("context");
     var tracing = Tracing.open(incoming.path("request_id").textValue(), incoming.path("traceparent").textValue(), null);
     try (tracing) {
-      return Map.of("status", send(command.get("method").asText(), command.get("path").asText(), command));
-    } catch (IOException | NoSettingsException e) {
+      return send(command.get("method").asText(), command.get("path").asText(), command);
+    } catch (IOException | NoSettingsException | NoTokenException | IllegalArgumentException e) {
       return describeFailure(e);
     } catch (ExecutionException | ResourceAccessException | WebClientRequestException e) {
       return describeFailure(e.getCause());
@@ -280,16 +298,16 @@ public final class Harness {
     }
   }
 
-  private int send(String method, String path, JsonNode command)
+  private Object send(String method, String path, JsonNode command)
       throws IOException, InterruptedException, ExecutionException {
     var headers = command.path("headers").properties();
     long timeoutMs = command.path("timeout_ms").asLong(command.path("cancel_after_ms").asLong(600_000));
     if (face.equals("filter")) {
       var request = web.method(HttpMethod.valueOf(method)).uri(path);
       headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
-      Mono<Integer> status = request.exchangeToMono(response ->
-          response.bodyToMono(byte[].class).thenReturn(response.statusCode().value()));
-      return status.timeout(Duration.ofMillis(timeoutMs), Mono.empty())
+      Mono<Object> answer = request.exchangeToMono(response -> response.bodyToMono(byte[].class)
+          .thenReturn(describeAnswer(response.statusCode().value(), response.headers().asHttpHeaders())));
+      return answer.timeout(Duration.ofMillis(timeoutMs), Mono.empty())
           .blockOptional()
           .orElseThrow(() -> new HttpTimeoutException("the caller's timeout"));
     }
@@ -300,7 +318,7 @@ public final class Harness {
       try {
         return request.exchange((sentRequest, response) -> {
           response.getBody().readAllBytes();
-          return response.getStatusCode().value();
+          return describeAnswer(response.getStatusCode().value(), response.getHeaders());
         });
       } finally {
         timer.cancel(false);
@@ -314,7 +332,7 @@ public final class Harness {
       request.timeout(Duration.ofMillis(command.get("timeout_ms").asLong()));
     }
     if (command.has("cancel_after_ms") && face.equals("sync")) {
-      return sendUntilInterrupted(request.build(), command.get("cancel_after_ms").asLong());
+      return Map.of("status", sendUntilInterrupted(request.build(), command.get("cancel_after_ms").asLong()));
     }
     if (command.has("cancel_after_ms")) {
       var pending = client.sendAsync(request.build(), BodyHandlers.discarding());
@@ -322,9 +340,18 @@ public final class Harness {
       pending.cancel(true);
       throw new IOException("cancelled");
     }
-    return face.equals("async")
-        ? client.sendAsync(request.build(), BodyHandlers.ofString()).get().statusCode()
-        : client.send(request.build(), BodyHandlers.ofString()).statusCode();
+    var response = face.equals("async")
+        ? client.sendAsync(request.build(), BodyHandlers.ofString()).get()
+        : client.send(request.build(), BodyHandlers.ofString());
+    return describeAnswer(response.statusCode(), Duplicates.isOutcomeUnknown(response));
+  }
+
+  private static Object describeAnswer(int status, HttpHeaders headers) {
+    return describeAnswer(status, headers.getFirst(Duplicates.OUTCOME_UNKNOWN_HEADER) != null);
+  }
+
+  private static Object describeAnswer(int status, boolean isOutcomeUnknown) {
+    return isOutcomeUnknown ? Map.of("status", status, "is_outcome_unknown", true) : Map.of("status", status);
   }
 
   private int sendUntilInterrupted(HttpRequest request, long afterMs) throws IOException {
@@ -345,6 +372,7 @@ public final class Harness {
     String kind = switch (error.getClass().getSimpleName()) {
       case "CircuitOpenException" -> "circuit_open";
       case "LimitReachedException" -> "limit_reached";
+      case "NoTokenException" -> "credentials";
       case "RedirectException" -> "redirect";
       case "NoSettingsException" -> "no_settings";
       case "HttpTimeoutException", "HttpConnectTimeoutException" -> "timeout";

@@ -1,5 +1,6 @@
 package integrationregistry.spring;
 
+import integrationregistry.Duplicates;
 import integrationregistry.ForeignRequests;
 import integrationregistry.LiveHttpClient;
 import integrationregistry.Mode;
@@ -86,9 +87,16 @@ public final class LiveFilter implements ExchangeFilterFunction {
       HttpRequest description = Requests.describe(request.method(), uri, request.headers(), body);
       return Mono.fromFuture(client.sendThrough(transport, description));
     });
-    return call.map(HttpResponse::body).onErrorMap(
+    return call.map(reply -> markOutcome(reply.body(), reply)).onErrorMap(
         error -> error instanceof IOException || error instanceof NoSettingsException,
         error -> new WebClientRequestException(error, request.method(), request.url(), request.headers()));
+  }
+
+  static ClientResponse markOutcome(ClientResponse response, HttpResponse<?> reply) {
+    if (!Duplicates.isOutcomeUnknown(reply)) {
+      return response;
+    }
+    return response.mutate().header(Duplicates.OUTCOME_UNKNOWN_HEADER, "true").build();
   }
 
   static ClientRequest buildAttempt(ClientRequest original, HttpRequest attempt) {

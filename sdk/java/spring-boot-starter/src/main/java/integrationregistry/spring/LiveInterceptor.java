@@ -115,6 +115,9 @@ public final class LiveInterceptor implements ClientHttpRequestInterceptor {
       begunBody.set(call.readAhead(reply, answer::getBody));
       return reply;
     });
+    if (call.isOutcomeUnknown()) {
+      response = new UnknownOutcomeResponse(response);
+    }
     if (!isFullMode) {
       return new StreamedResponse(response, call, begunBody.get());
     }

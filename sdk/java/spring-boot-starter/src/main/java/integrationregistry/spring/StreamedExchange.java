@@ -49,7 +49,7 @@ final class StreamedExchange {
     var transport =
         new ConnectorTransport<>(request, next, context, readsGraphql, response -> Mono.just(createReply(response)));
     return Mono.fromFuture(call.sendAsync(transport))
-        .map(reply -> reply.body().response())
+        .map(reply -> LiveFilter.markOutcome(reply.body().response(), reply))
         .map(response -> response.mutate().body(body -> watch(body, response)).build())
         .onErrorMap(IOException.class, error -> restoreError(error, transport.ownError));
   }

@@ -1,0 +1,86 @@
+"""A call without the service's own credentials has failed, but that is no fault of the provider."""
+
+import time
+from typing import Any
+
+from ..bench import PATIENCE_S, Bench, case, case_per_variant
+from ..provider import Provider
+from .own_faults import NO_RETRIES, TOUCHY
+
+NEEDS = ("credentials", "credential-failures", "consecutive-failures")
+FAILS = {"fails": True}
+FAULTS: dict[str, Any] = {"an error": FAILS, "nothing": None, "too late": {"token": "late", "after_ms": 2_000}}
+ERRORS = {"an error": "credentials", "too late": "timeout"}
+SHORT = {"connect_ms": 1_500, "read_ms": 1_500, "total_ms": 1_500}
+COUNTERS = ("calls", "failures", "credential_failures", "attempts", "failed_attempts", "rejected", "refused")
+
+
+@case_per_variant("calls", FAULTS, *NEEDS)
+def a_call_without_credentials_fails_and_is_no_attempt(bench: Bench, fault: str) -> None:
+    _start(bench, [FAULTS[fault]], timeouts=SHORT)
+    _check_error(bench.call(), fault)
+    assert bench.provider.seen == []
+    assert bench.state()["breakers"]["payments-api"] == "closed"
+    _check_counters(bench, calls=1, failures=1, credential_failures=1)
+
+
+@case_per_variant("calls", FAULTS, *NEEDS)
+def a_failed_refresh_of_credentials_fails_the_call(bench: Bench, fault: str) -> None:
+    _start(bench, ["old", FAULTS[fault]], timeouts=SHORT)
+    bench.provider.tokens = set()
+    _check_error(bench.call(), fault)
+    assert len(bench.provider.seen) == 1
+    assert bench.state()["breakers"]["payments-api"] == "closed"
+    _check_counters(bench, calls=1, failures=1, credential_failures=1, attempts=1)
+
+
+@case("calls", *NEEDS)
+def a_call_without_credentials_uses_no_quota(bench: Bench) -> None:
+    _start(bench, [FAILS, FAILS, "good"], rate_limit={"daily_quota": 1})
+    answers = [bench.call() for _ in range(3)]
+    assert [answer.get("error") for answer in answers] == ["credentials", "credentials", None], answers
+    _check_counters(bench, calls=3, failures=2, credential_failures=2, attempts=1)
+
+
+@case("calls", *NEEDS)
+def a_call_without_credentials_uses_no_trial(bench: Bench) -> None:
+    bench.publish(1, retry=NO_RETRIES, circuit_breaker=TOUCHY | {"open_seconds": 1})
+    bench.start(credentials=[FAILS, "good"], wait_s=PATIENCE_S)
+    with Provider() as other_origin:  # it gets no credentials, so it can open the breaker without any
+        other_origin.will(500)
+        assert bench.call(path=other_origin.url)["status"] == 500
+    time.sleep(1.2)
+    assert bench.call().get("error") == "credentials"
+    assert bench.state()["breakers"]["payments-api"] == "half_open"
+    assert bench.call().get("status") == 200
+    assert bench.state()["breakers"]["payments-api"] == "closed"
+
+
+@case("calls", *NEEDS)
+def an_older_registry_gets_failed_credentials_only_as_failures(bench: Bench) -> None:
+    bench.publish(1)
+    bench.start(credentials=[FAILS], wait_s=PATIENCE_S)
+    bench.call()
+    counters = bench.stop_and_read_counters()
+    assert counters == {"calls": 1, "failures": 1, "retries": 0, "rejected": 0, "timeouts": 0}, counters
+    assert "credential_failures" not in str(bench.registry.reports)
+    assert "credential-failures" in bench.registry.features
+
+
+def _start(bench: Bench, credentials: list[Any], **changes: Any) -> None:
+    accepted = ("accepts_attempts", "accepts_refused", "accepts_credential_failures")
+    bench.registry.report_answer |= dict.fromkeys(accepted, True)
+    bench.publish(1, retry=NO_RETRIES | {"attempt_timeout_ms": None}, circuit_breaker=TOUCHY, **changes)
+    bench.start(credentials=credentials, wait_s=PATIENCE_S)
+
+
+def _check_error(answer: dict[str, Any], fault: str) -> None:
+    """Each SDK has its own error for a token that is none."""
+    assert "error" in answer, answer
+    assert answer["error"] == ERRORS.get(fault, answer["error"]), answer
+
+
+def _check_counters(bench: Bench, **expected: int) -> None:
+    reported = bench.stop_and_read_counters()
+    counters = {name: reported.get(name) for name in COUNTERS}
+    assert counters == dict.fromkeys(COUNTERS, 0) | expected, counters
