@@ -11,6 +11,7 @@ from django.template.loader import render_to_string
 from console.set_up import sdk_downloads
 from console.set_up.subscriptions import Subscription
 from registry.design.record.contracts import Contract
+from registry.design.rules.interfaces.contracts import has_fixed_credentials
 from registry.support import sdk_packages
 
 CONSUMER_ADVICE = "It needs PostgreSQL, your queues and their dead-letter queues. Put your own code in apply()."
@@ -18,6 +19,16 @@ VALUES_ADVICE = "Read the values before each connection, and pass them to your c
 SOCKET_ADVICE = (
     "With websockets 15 or later, this pings and reconnects as signed. Add your login, resumption and heartbeat frame."
 )
+CREDENTIALS_ADVICE = (
+    "The design says: refresh credentials, retry once. The SDK can only do that if it gets the token itself, "
+    "so replace the line with integration.http by these."
+)
+CREDENTIAL_STEPS = {
+    "Python": "python-credentials",
+    "Spring Boot": "spring-credentials",
+    "Java": "java-credentials",
+    "Node.js": "node-credentials",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +75,9 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
     if not is_grpc:
         install = Step("node-install", "Install the SDK.", commands["node"])
         steps["Node.js"] = [install, render("node", "Use these lines in your service.")]
+    if is_http and _refreshes_token(contract):
+        for language, name in CREDENTIAL_STEPS.items():
+            steps[language].append(render(name, CREDENTIALS_ADVICE))
     if is_http:
         steps["Python"].append(render("python-clients", "With another client, use one of these instead."))
         steps["Node.js"].append(render("node-clients", "With axios 1.12 or later, use one of these instead."))
@@ -78,6 +92,12 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
             replace(steps["Java"][-1], name="spring-values"),
         ]
     return steps
+
+
+def _refreshes_token(contract: Contract) -> bool:
+    """The template's row for 401 also stands beside an API key, which is no bearer token."""
+    is_signed = any(row.action == "refresh_credentials_and_retry_once" for row in contract.errors)
+    return is_signed and not has_fixed_credentials(contract)
 
 
 def list_consumer_steps(slug: str, subscription: Subscription, url: str) -> dict[str, list[Step]]:

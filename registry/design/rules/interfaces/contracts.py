@@ -366,6 +366,11 @@ def check_error_action_ineffective(scope: Scope[ErrorRow]) -> RuleResults:
         yield "action", f"{status} does not mean that the request was already processed.", "Keep this action for 409."
 
 
+def has_fixed_credentials(contract: Contract) -> bool:
+    kind = contract.authentication.type
+    return {kind, contract.authentication.second_type or kind} <= set(FIXED_CREDENTIALS)
+
+
 @rule("refresh-impossible", Severity.WARNING, "Credentials that cannot be refreshed", on=Contract)
 def check_refresh_impossible(scope: Scope[Contract]) -> RuleResults:
     """A new token can be requested, but an API key, a password or a certificate can't. The retry sends the same
@@ -376,7 +381,7 @@ def check_refresh_impossible(scope: Scope[Contract]) -> RuleResults:
     Change the action, or use tokens.
     """
     kind = scope.part.authentication.type
-    if not {kind, scope.part.authentication.second_type or kind} <= set(FIXED_CREDENTIALS):
+    if not has_fixed_credentials(scope.part):
         return
     for row in scope.part.errors:
         if row.action == "refresh_credentials_and_retry_once" and not is_standard_refresh(row):
@@ -386,6 +391,24 @@ def check_refresh_impossible(scope: Scope[Contract]) -> RuleResults:
                 "can be refreshed.",
                 "Use “alert and stop”.",
             )
+
+
+@rule("refresh-in-grpc", Severity.HINT, "A refresh that no SDK makes", on=Contract)
+def check_refresh_in_grpc(scope: Scope[Contract]) -> RuleResults:
+    """The SDKs don't get the credentials of a gRPC call, so they can't renew them. They return UNAUTHENTICATED to the
+    caller without repeating the call.
+
+    Example: gRPC, and UNAUTHENTICATED refresh credentials. Better: UNAUTHENTICATED alert and stop.
+
+    Refresh and repeat in the service's own code, or change the action.
+    """
+    if scope.part.protocol != "grpc":
+        return
+    for row in scope.part.errors:
+        if row.action == "refresh_credentials_and_retry_once":
+            message = f"{row.status or 'A row'} refreshes credentials, but the SDKs never repeat a gRPC call for that."
+            yield "errors", message, "Refresh and repeat in your own code, or use “alert and stop”."
+            return
 
 
 @rule("errors-uncovered", Severity.HINT, "Unhandled responses", on=Contract, is_checklist=True)

@@ -1034,6 +1034,17 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"contracts.0.protocol": "grpc"},
+        [
+            (
+                "refresh-in-grpc",
+                "contracts[payments-api].errors",
+                "401 refreshes credentials, but the SDKs never repeat a gRPC call for that.",
+                "Refresh and repeat in your own code, or use “alert and stop”.",
+            )
+        ],
+    ),
+    (
         {"contracts.0.authentication.type": "api_key"},
         [
             (
