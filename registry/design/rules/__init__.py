@@ -8,7 +8,7 @@ from . import completeness
 from .interfaces import contracts, definitions, events, files
 from .texts import invisible_characters
 from .calls import keyless_writes, limits
-from .operating import monitoring, alert_routes, alert_thresholds
+from .operating import monitoring, alert_routes, alert_thresholds, refused_calls
 from .texts import notes
 from .calls import operation_policies, graphql
 from . import parties, involved_systems

@@ -18,6 +18,16 @@ def is_standard_metric(metric: Metric) -> bool:
     return _METRIC.fullmatch(metric.name or "") is not None
 
 
+def to_metric_part(slug: str) -> str:
+    return slug[:80].replace("-", "_").replace(".", "_")
+
+
+def build_refusal_metric(slug: str) -> Metric:
+    """Return the usual alert on refused calls. A record has no slug before its integration exists."""
+    name = f"integration_{to_metric_part(slug or 'new')}_calls_refused_percent"
+    return Metric(name=name, type="gauge", condition="above", threshold="50", unit="%", lasting="PT5M", severity="high")
+
+
 def is_standard_refresh(row: ErrorRow) -> bool:
     return (row.status, row.code) == ("401", "UNAUTHORIZED")
 

@@ -2,16 +2,12 @@
 
 from dataclasses import dataclass
 
-from ..alerts.signals import MISSING_FILE, SIGNALS, find_signal
+from ..alerts.signals import MISSING_FILE, REFUSED_CALLS, SIGNALS, find_signal
 from ..record import DesignRecord
 from ..record.monitoring import Metric
-from .usual import to_metric_part
+from ..rules.standard_rows import build_refusal_metric, to_metric_part
 
 _ALERTS = {
-    "calls_refused_percent": (
-        "Alert on refused calls (401, 403, 429)",
-        {"condition": "above", "threshold": "50", "unit": "%", "lasting": "PT5M"},
-    ),
     "call_data_missing": ("Alert on missing data", {"condition": "equals", "threshold": "1", "lasting": "PT15M"}),
     "scheduled_file_missing": ("Alert on a missing file", {"condition": "equals", "threshold": "1", "lasting": "PT0S"}),
 }
@@ -29,6 +25,8 @@ def list_further_metrics(record: DesignRecord, slug: str) -> list[FurtherMetric]
     has_deadline = any(contract.protocol == "file" and contract.definition.deadline for contract in record.contracts)
     signals = {find_signal(metric.name or "") for metric in record.monitoring.metrics}
     offers = []
+    if has_calls and REFUSED_CALLS not in signals:
+        offers.append(FurtherMetric("Alert on refused calls (401, 403, 429)", build_refusal_metric(slug)))
     for ending, (title, condition) in _ALERTS.items():
         fits = has_deadline if SIGNALS[ending] is MISSING_FILE else has_calls
         if fits and SIGNALS[ending] not in signals:

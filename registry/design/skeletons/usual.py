@@ -12,6 +12,7 @@ from ..record.contracts import Contract
 from ..record.error_rows import FORBID_RETRY, ErrorRow
 from ..record.events import Event
 from ..record.policy import LIMITS_BY_ACTION
+from ..rules.standard_rows import to_metric_part
 from ..writing.new_items import METHODS_WITH_BODY
 from ..writing.places import RecordNode
 from . import read_yaml
@@ -209,7 +210,3 @@ _BUILDERS: dict[str, Callable[[RecordNode, str], Offer]] = {
     "ordering": _offer_ordering,
 }
 """By pattern. Other blocks get their entries while they are empty."""
-
-
-def to_metric_part(slug: str) -> str:
-    return slug[:80].replace("-", "_").replace(".", "_")

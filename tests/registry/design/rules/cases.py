@@ -1878,6 +1878,17 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"contracts.0.errors.2.action": "alert_and_stop"},
+        [
+            (
+                "refusal-alert-missing",
+                "contracts[payments-api].errors[403].action",
+                "403 says “Alert engineering”, but the record has no alert on refused calls.",
+                "Add it, and tick it under Alert routing. It covers 401, 403 and 429 together, or their gRPC codes.",
+            )
+        ],
+    ),
+    (
         {"monitoring.metrics.3.name": "integration_open"},
         [
             (

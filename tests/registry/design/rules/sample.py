@@ -83,7 +83,7 @@ SAMPLE: dict[str, Any] = {
             "errors": [
                 {"status": "400", "action": "fix_request"},
                 {"status": "401", "action": "refresh_credentials_and_retry_once"},
-                {"status": "403", "action": "alert_and_stop"},
+                {"status": "403", "action": "escalate"},
                 {"status": "429", "action": "back_off_retry_after"},
                 {"status": "5xx", "action": "retry_with_backoff"},
             ],

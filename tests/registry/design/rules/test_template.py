@@ -49,6 +49,7 @@ def export(name: str, record: DesignRecord = RECORD) -> Any:
 def test_filled_template_only_gets_suggestions_about_the_authors_values(catalog: Catalog, criticality: str) -> None:
     findings = check(edit({"overview.criticality": criticality}), catalog)
     assert [(finding.code, finding.severity) for finding in findings] == [
+        ("refusal-alert-missing", "hint"),
         ("breaker-alert-never", "hint"),
         ("system-not-party", "hint"),
         ("strict-with-dead-letters", "hint"),
