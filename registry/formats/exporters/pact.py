@@ -4,12 +4,12 @@ import json
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
-from registry.design.definitions import paths
-from registry.design.definitions.envelopes import build_message
+from registry.design.definitions import examples, paths, schemas
+from registry.design.definitions.envelopes import build_envelope, build_message
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import Operation
+from registry.design.record.contracts import Operation, Response
 from registry.design.record.derived_values import list_named_operations
 from registry.design.record.events import Event
 from registry.design.record.testing import Pact
@@ -19,6 +19,17 @@ JSON = "application/json"
 CLOUD_EVENT = "application/cloudevents+json"
 BY_TYPE = {"$": {"combine": "AND", "matchers": [{"match": "type"}]}}
 """Values may differ from the example, but not their types."""
+OUTLINE = "x-outline"
+"""Marks a schema that lists the fields of a usual body, and so stands in for a missing example."""
+OPTIONAL = "x-optional"
+"""Marks a field of an outline that a usual body may lack."""
+
+
+class Expectation(NamedTuple):
+    """A body with the rules by which the provider's is compared with it. Without content, any body passes."""
+
+    content: Any
+    rules: dict[str, Any]
 
 
 @dataclass(slots=True)
@@ -84,37 +95,128 @@ def _build_http_interaction(operation: Operation) -> dict[str, Any] | None:
     response = next((candidate for candidate in operation.responses if candidate.status), None)
     if not (operation.method and operation.path and response):
         return None
-    example = _load_json(response.body_example)
+    expectation = _expect_response(response)
     path, _, query = operation.path.partition("?")
-    request: dict[str, Any] = {"method": operation.method, "path": _fill_path(path, example)}
+    request: dict[str, Any] = {"method": operation.method, "path": _fill_path(path, expectation.content)}
     if query and "{" not in query:
         request["query"] = {name: [value] for name, _, value in (pair.partition("=") for pair in query.split("&"))}
     if paths.PARAMETER.search(path):
-        rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{paths.to_regex(path)}$"}]}
-        request["matchingRules"] = {"path": rule}
+        request["matchingRules"] = {"path": _build_rule(match="regex", regex=f"^{paths.to_regex(path)}$")}
     if (body := _load_json(operation.request_example)) is not None:
         request |= _build_body(body)
-    response_body = {} if example is None else _build_body(example) | {"matchingRules": {"body": BY_TYPE}}
+    elif outline := _load_outline(operation.request_schema):
+        request |= _build_body(_build_sample(outline))
+    answer: dict[str, Any] = {"status": response.status}
+    if expectation.content is not None:
+        answer |= _build_body(expectation.content) | {"matchingRules": {"body": expectation.rules}}
+    statuses = _list_statuses(operation, expectation)
+    if len(statuses) > 1 and response.status in statuses:
+        answer.setdefault("matchingRules", {})["status"] = {"$": _build_rule(match="statusCode", status=statuses)}
     return {
         "type": "Synchronous/HTTP",
         "description": f"{operation.name}: {operation.summary or response.status}",
         "request": request,
-        "response": {"status": response.status, **response_body},
+        "response": answer,
     }
 
 
+def _expect_response(response: Response) -> Expectation:
+    example = _load_json(response.body_example)
+    if example is None and (outline := _load_outline(response.body_schema)):
+        return _expect_outline(outline, "$")
+    return Expectation(example, BY_TYPE)
+
+
+def _list_statuses(operation: Operation, expectation: Expectation) -> list[int]:
+    """An interaction has one body, so it can only accept the successful statuses that share it."""
+    statuses = set()
+    for response in operation.responses:
+        has_same_body = expectation.content is None or _expect_response(response) == expectation
+        if response.status and response.status < 300 and has_same_body:
+            statuses.add(response.status)
+    return sorted(statuses)
+
+
 def _build_message_interaction(event: Event) -> dict[str, Any] | None:
-    example = _load_json(event.example)
-    if example is None:
+    expectation = _expect_message(event)
+    if expectation is None:
         return None
     content_type = JSON if event.envelope == "none" else CLOUD_EVENT
     return {
         "type": "Asynchronous/Messages",
         "description": event.name or event.type or "event",
-        "contents": {"content": build_message(event, example), "contentType": content_type, "encoded": False},
+        "contents": {"content": expectation.content, "contentType": content_type, "encoded": False},
         "metadata": {"contentType": content_type},
-        "matchingRules": {"body": BY_TYPE},
+        "matchingRules": {"body": expectation.rules},
     }
+
+
+def _expect_message(event: Event) -> Expectation | None:
+    if (example := _load_json(event.example)) is not None:
+        return Expectation(build_message(event, example), BY_TYPE)
+    outline = _load_outline(event.data_schema)
+    if outline is None:
+        return None
+    if event.envelope == "none":
+        return _expect_outline(outline, "$")
+    payload, rules = _expect_outline(outline, "$.data")
+    return Expectation(build_envelope(event, payload), rules)
+
+
+def _load_outline(text: str | None) -> dict[str, Any] | None:
+    schema = _load_json(text)
+    if text is None or not isinstance(schema, dict) or schema.get(OUTLINE) is not True:
+        return None
+    if schemas.read(text).problem or schemas.is_too_large(text) or schemas.find_problem(text):
+        return None
+    return schema if _is_expected(schema) else None
+
+
+def _is_expected(schema: Any) -> bool:
+    """Pact demands each field that it is given, with one type."""
+    return isinstance(schema, dict) and isinstance(schema.get("type"), str) and not schema.get(OPTIONAL)
+
+
+def _expect_outline(schema: dict[str, Any], path: str) -> Expectation:
+    rules = dict(BY_TYPE)
+    content: Any
+    if schema["type"] == "object":
+        content = {}
+        for name, child in schema.get("properties", {}).items():
+            if _is_expected(child):
+                step = f".{name}" if re.fullmatch(r"[A-Za-z][A-Za-z0-9]*", name) else f"['{name}']"
+                content[name], child_rules = _expect_outline(child, path + step)
+                # Pact's paths can't escape a quote, so such a field is only compared by its JSON type.
+                rules |= child_rules if name and "'" not in name else {}
+    elif schema["type"] == "array":
+        content = []
+        if _is_expected(schema.get("items")):
+            entry, rules = _expect_outline(schema["items"], f"{path}[*]")
+            content.append(entry)
+    else:
+        content = _build_sample(schema)
+        if schema["type"] == "integer":
+            rules[path] = _build_rule(match="integer")
+    return Expectation(content, rules)
+
+
+def _build_sample(schema: Any) -> Any:
+    """Return a value with every field of an outline. Where that names no type, its words are the value."""
+    if not isinstance(schema, dict):
+        return None
+    if "properties" in schema:
+        return {name: _build_sample(child) for name, child in schema["properties"].items()}
+    if schema.get("type") == "array":
+        return [_build_sample(schema["items"])] if "items" in schema else []
+    if schema.keys() == {"description"}:
+        return schema["description"]
+    if schema.get("format") == "iso8601":
+        schema = schema | {"format": "date-time"}
+    return _load_json(examples.generate(Response.model_construct(body_schema=json.dumps(schema))))
+
+
+def _build_rule(**matcher: Any) -> dict[str, Any]:
+    return {"combine": "AND", "matchers": [matcher]}
 
 
 def _build_body(content: Any) -> dict[str, Any]:

@@ -81,6 +81,8 @@ class Text:
 
     line: int
     text: str
+    is_row: bool = False
+    """Whether it stands in a table, but can't be split into cells."""
 
 
 Block = Heading | Fence | Table | Pair | Text

@@ -5,32 +5,11 @@ from collections.abc import Callable
 
 from .blocks import MAX_VALUE_LENGTH, Block, Fence, Table, Text, strip_markdown
 from .label_tables import is_header
+from .spaced_rows import TABLES, Names, RowSplitter
 from .synonyms import to_template_label
 from .template import PAIRS, ROWS
 
-_LENGTH = r"\S+(?: (?:ms|s|sec|min|h|(?:second|minute|hour|day|week|month)s?))?"
-_CHANNEL = r"(?:PagerDuty|Slack|E-?mail|Webhook)(?: [#a-z{]\S*)?"
-TABLES: dict[str, str] = {
-    "Party|System|Team|Contact": r"((?:Consumer|Provider)(?: \(\w+\))?) (\S+) (\S+) (\S+|\S*[@#/].*)",
-    "Method|Details": r"(Type|Header|Key rotation|Token endpoint|Scopes|Token lifetime) (.+)",
-    "HTTP Status|Error Code|Consumer Action": r"([1-5]\S*(?: \d{3},?)*) (\S+) (.+)",
-    "Limit|Value|Window|Action when exceeded": (
-        r"(Requests per minute|Burst limit|Daily quota) (\S+(?: \d{3})*) (\S+(?: sliding)?) (.+)"
-    ),
-    "Timeout Type|Value|Notes": rf"((?:Connection|Read|Total request) timeout) ({_LENGTH})(?: (.+))?",
-    "Topic/Queue|Partitions|Retention|Consumers|Producer": rf"(\S+) (\S+) ({_LENGTH}) (.+) (\S+)",
-    "Integration|Ordering|Scope|Notes": r"(\S+) (Strict order|Best-effort|No ordering) (Global|N/A|Per \S+) (.+)",
-    "Step|Compensation|Notes": r"(\S+) (\S+) (\S+)",
-    "Environment|Purpose|Trigger": r"(\S+) (.+?) ((?:Manual|Every|Each|On|Before|After|Nightly|Daily|Weekly)\b.*)",
-    "Metric|Type|Alert Condition|Severity": (
-        r"(\S+) (Counter|Gauge|Histogram)(?: ([<>=].*?))?(?: (Critical|High|Medium|Low|CRITICAL|HIGH|MEDIUM|LOW))?"
-    ),
-    "Condition|Alert Channel|Escalation": rf"(.+?) ({_CHANNEL}(?: \+ {_CHANNEL})*) (.+)",
-    "Version|Date|Author|Changes": r"(.+)",
-    "Role|Name|Date|Signature": r"(.+)",
-}
-"""The template's tables: their columns, and a pattern for splitting rows in which only spaces separate the cells."""
-_HEADS = {" ".join(head.split("|")).lower(): (tuple(head.split("|")), re.compile(row)) for head, row in TABLES.items()}
+_HEADS = {" ".join(head.split("|")).lower(): (tuple(head.split("|")), splitter) for head, splitter in TABLES.items()}
 _FIRST = frozenset(head.partition("|")[0].lower() for head in TABLES)
 _LABELS = frozenset[str]().union(*PAIRS.values(), *ROWS.values())
 _DRAWING = re.compile(r"(?:flowchart|graph) [A-Z]{2}|sequenceDiagram")
@@ -40,13 +19,13 @@ _INNER_END = re.compile(r"\s*\}\s*\\?[,}\]]")
 _PROTO = re.compile(r"(?:service|message|enum) \S+ \{|syntax = .+;|package .+;|import .+;")
 
 
-def find_copied_blocks(lines: list[str], index: int) -> tuple[list[Block], int] | None:
+def find_copied_blocks(lines: list[str], index: int, *, system_names: Names) -> tuple[list[Block], int] | None:
     """Return the blocks that start at a line, and the number of the line after them, or None for an ordinary line."""
     line = lines[index].rstrip()
     if "\t" in line and _begins_table(line.split("\t")):
         return _read_tab_table(lines, index)
     if layout := _HEADS.get(" ".join(line.lower().split()).replace("topic / queue", "topic/queue")):
-        return _read_space_table(lines, index, *layout)
+        return _read_space_table(lines, index, *layout, system_names)
     if line.startswith("{") and (line == "{" or line.startswith('{"')):
         end = index + 1 if line.endswith("}") else _find_json_end(lines, index)
         return [_build_fence("json", lines, index, end)], end
@@ -99,16 +78,16 @@ def _read_tab_table(lines: list[str], index: int) -> tuple[list[Block], int]:
 
 
 def _read_space_table(
-    lines: list[str], index: int, head: tuple[str, ...], row: re.Pattern[str]
+    lines: list[str], index: int, head: tuple[str, ...], split_row: RowSplitter, system_names: Names
 ) -> tuple[list[Block], int]:
-    """Read rows up to an empty line. A row that cannot be split becomes text, which is reported as not understood."""
+    """Read rows up to an empty line. A row that cannot be split with certainty becomes text."""
     end = _find_end(lines, index, lambda text: not text.strip())
     rows = []
     others = list[Block]()
     for number in range(index + 1, end):
         line = " ".join(lines[number].split())
-        if len(line) <= MAX_VALUE_LENGTH and (match := row.fullmatch(line)):
-            rows.append((number + 1, tuple(cell or "" for cell in match.groups())))
+        if len(line) <= MAX_VALUE_LENGTH and (cells := split_row(line, system_names)):
+            rows.append((number + 1, cells))
         else:
-            others.append(Text(number + 1, line))
+            others.append(Text(number + 1, line, is_row=True))
     return [Table(index + 1, head, tuple(rows), is_split_at_spaces=True), *others], end

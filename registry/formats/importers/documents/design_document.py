@@ -1,5 +1,6 @@
 """Imports a design document. What is understood fills fields, and all other text becomes notes."""
 
+import functools
 import itertools
 import re
 from collections.abc import Collection, Sequence
@@ -22,6 +23,7 @@ from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
 from .phrases import parse_system
 from .printed_document import PrintedReader, is_printed
+from .spaced_rows import list_system_names
 from .suggestions import find_suggestions
 
 MAX_LENGTH = 2_000_000
@@ -106,7 +108,9 @@ def read(source: str, options: ImportOptions) -> ImportResult:
 
 
 def _split(lines: Sequence[str]) -> list[Block]:
-    blocks = list(itertools.islice(split_blocks(mask_comments("\n".join(lines)), find_copied_blocks), MAX_BLOCKS + 1))
+    text = mask_comments("\n".join(lines))
+    find_extra = functools.partial(find_copied_blocks, system_names=list_system_names(text))
+    blocks = list(itertools.islice(split_blocks(text, find_extra), MAX_BLOCKS + 1))
     if len(blocks) > MAX_BLOCKS:
         message = f"line {blocks[-1].line}, column 1: more than {MAX_BLOCKS:,} headings, values and paragraphs"
         refuse(message, "Import the document of one integration.")

@@ -5,11 +5,14 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from registry.design.definitions import schemas
+from registry.design.untrusted.json_comments import blank_comments
 from registry.support.names import derive_slug
 
 from ..base import Group, ImportResult
+from ..coercion import as_dict, to_line
 from ..report import ImportReport
-from . import diagrams, saga_diagram
+from . import diagrams, outlines, saga_diagram
 from .blanks import PLACEHOLDER, is_template_text
 from .blocks import Block, Fence, Heading, Pair, Table, Text, parse_pairs, split_list, strip_markdown, to_plain_text
 from .chapters import GENERIC_TITLE, format_title
@@ -38,6 +41,9 @@ from .units import has_own_remark
 
 SCENARIOS = {"happy path": "happy", "error scenarios": "error", "other scenarios": None}
 EVENT_SCHEMAS = {"data schema": "data_schema", "avro schema": "avro_schema", "protobuf schema": "proto_schema"}
+SCHEMA_FIELDS = {"request_example": "request_schema", "body_example": "body_schema"}
+ENVELOPE_FIELDS = ("type", "source", "subject")
+USUAL_ATTRIBUTES = frozenset((*ENVELOPE_FIELDS, "specversion", "id", "time", "datacontenttype", "data"))
 _ITEM_HEADING = re.compile(r"(?is)(Integration|Request Contract|Event|Different in|Different for)(?:\s*:\s*|\s+|$)(.*)")
 
 
@@ -394,12 +400,43 @@ class MarkdownReader(TableReader):
             self.taken_lines.add(block.line)
             self._read_header_lines(part, block.text, block.first_text_line or block.line)
             return True
+        if not self.is_export and self._keep_outline(block, part, field):
+            return True
         if field in part:
             return False
         self.store(block.line, part, {field: block.text})
         summary = f"{caption or block.language or field}: {len(block.text):,} characters"
         self.note_taken(block.line, self.get_target(), summary)
         return True
+
+    def _keep_outline(self, block: Fence, part: Values, field: str) -> bool:
+        """Store a body in the template's notation as a schema."""
+        is_event = part is self.event and field == "example"
+        schema_field = "data_schema" if is_event else SCHEMA_FIELDS.get(field)
+        if schema_field is None:
+            return False
+        body = schemas.read(block.text).value
+        envelope = body if is_event and "specversion" in as_dict(body) else {}
+        schema = outlines.build_schema(envelope.get("data") if envelope else body)
+        if schema is None:
+            return False
+        if schema_field in part:
+            self._leave_code(block, "This code block names types, but the body has a schema already.")
+            return True
+        self.store(block.line, part, {schema_field: schema})
+        self.note_taken(block.line, self.get_target(), "The body names types, so it is a schema and no example.")
+        is_whole = self._keep_envelope(envelope)
+        if not is_whole or blank_comments(block.text) != block.text:
+            self._leave_code(block, "A schema can't hold this code block's comments or further attributes.")
+        return True
+
+    def _keep_envelope(self, envelope: Values) -> bool:
+        """Return whether the event now states all that is special about the envelope."""
+        is_whole = USUAL_ATTRIBUTES.issuperset(envelope)
+        for field in ENVELOPE_FIELDS:
+            if text := to_line(envelope.get(field)):
+                is_whole &= self.event.setdefault(field, text) == text
+        return is_whole and envelope.get("datacontenttype") in (None, "application/json")
 
     def _find_code_field(self, block: Fence, caption: str) -> tuple[Values, str] | None:
         """Return the field that a code block belongs to, by its caption or else by its position."""
@@ -456,6 +493,8 @@ class MarkdownReader(TableReader):
         text = strip_markdown(block.text)
         if self.is_template and (heading := parse_bare_heading(block.line, text)):
             self.read_heading(heading)
+        elif block.is_row:
+            self._leave_text(block.line, text, "It isn't certain where the cells of this row end")
         elif frame := re.fullmatch(r"\*\*Frame (.*?)\*\*, sent by the (\w+|—)(?:, on the channel (.+))?", block.text):
             self.frame = ExplicitItem({"name": parse_name(frame[1])})
             if frame[2] in ("consumer", "provider"):
@@ -479,8 +518,8 @@ class MarkdownReader(TableReader):
         else:
             self._leave_text(block.line, text)
 
-    def _leave_text(self, line: int, text: str) -> None:
-        self.note_left_out(line, f"Not recognized: {text}")
+    def _leave_text(self, line: int, text: str, reason: str = "Not recognized") -> None:
+        self.note_left_out(line, f"{reason}: {text}")
         if self.place in POLICY_PLACES and OTHER_CASE.search(source := to_plain_text(self.lines[line - 1])):
             self.condition = source[:200]
 

@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from typing import Any, Literal
 from urllib.parse import urlsplit
 
+from .outlines import build_event, build_sample, load_outline
+
 Fault = Literal["none", "server_error", "timeout", "expired_token", "rate_limit", "duplicate_event"]
 _WORDS: tuple[tuple[Fault, str], ...] = (
     ("duplicate_event", r"duplicate|twice"),
@@ -81,10 +83,12 @@ def contract(record: Mapping[str, Any], name: str = "") -> Contract:
 
 
 def events(record: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
-    """Yield the example of each event that has one."""
+    """Yield the example of each event that has one, or else a sample of its outline."""
     for event in record.get("events") or ():
         if event.get("example"):
             yield json.loads(event["example"])
+        elif outline := load_outline(event.get("data_schema")):
+            yield build_event(event, build_sample(outline))
 
 
 def _detect_fault(scenario: Mapping[str, Any]) -> Fault | None:
@@ -109,5 +113,12 @@ def _parse_operation(operation: Mapping[str, Any], bases: set[str]) -> Operation
         re.compile(f"(?:{before}){path}/?"),
         tuple(header["name"] for header in headers if header.get("required") and header.get("name")),
         response.get("status") or 200,
-        (response.get("body_example") or "{}").encode(),
+        _build_body(response).encode(),
     )
+
+
+def _build_body(response: Mapping[str, Any]) -> str:
+    if example := response.get("body_example"):
+        return str(example)
+    outline = load_outline(response.get("body_schema"))
+    return json.dumps(build_sample(outline)) if outline else "{}"
