@@ -11,7 +11,7 @@ from console.set_up.snippets import CREDENTIAL_STEPS, list_steps
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from server.places import PROJECT
-from tests.sdk.test_pasted_protocols import write_program
+from tests.sdk.pasted_programs import write_program
 
 REFRESH = {"status": "401", "code": "UNAUTHORIZED", "action": "refresh_credentials_and_retry_once"}
 CONTRACT = {"name": "payments-api", "protocol": "rest", "errors": [REFRESH]}
