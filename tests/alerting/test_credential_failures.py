@@ -3,6 +3,7 @@
 import time
 from collections import Counter
 from datetime import timedelta
+from typing import Any
 
 import pytest
 from django.utils import timezone
@@ -40,7 +41,7 @@ def report(approved, production, monkeypatch):
     def send(slug=SLUG, *, omits_counter=False, **counts):
         times.append(times[-1] + timedelta(minutes=1))
         totals.setdefault(slug, Counter(credential_failures=0)).update(counts)
-        sent = dict(totals[slug]) | ({"credential_failures": None} if omits_counter else {})
+        sent: dict[str, Any] = dict(totals[slug]) | ({"credential_failures": None} if omits_counter else {})
         instances.report(
             system=system,
             environment=production,
@@ -88,7 +89,7 @@ def test_only_the_callers_team_hears_of_it_and_of_its_end(report, cora, paul):
 
 def test_it_is_not_merged_with_another_caller_of_the_provider(report, ann, sign, oncall, paul):
     other = integrations.create(name="Refunds", slug="refunds", document=landscape.build_document(), by=ann)
-    states.approve(states.submit(other.current, by=ann), sign)
+    states.approve(states.submit(other.revisions.get(), by=ann), sign)
     report(calls=100, failures=100, credential_failures=100)
     report("refunds", calls=100, failures=100)
     page = text(sign_in(oncall).get("/problems/"))

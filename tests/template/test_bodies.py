@@ -205,7 +205,9 @@ def test_an_export_keeps_an_example_in_the_notation():
     document = import_document()
     responses = [{"status": 200, "body_example": RESPONSE}]
     document["contracts"][0]["operations"][0]["responses"] = responses
-    exported = exporters.find("markdown").write(documents.parse(document), COVER)
+    exporter = exporters.find("markdown")
+    assert exporter is not None
+    exported = exporter.write(documents.parse(document), COVER)
     assert import_document(exported)["contracts"][0]["operations"][0]["responses"] == responses
 
 

@@ -27,14 +27,13 @@ def test_one_click_adds_the_alert_and_removes_the_hint(draft, ann):
     text = Path(__file__).with_name("filled.txt").read_text(encoding="utf-8")
     document = design_document.read(text, ImportOptions()).document
     integration = integrations.create(name="Filled", slug="filled", document=document, by=ann)
-    before = integration.current.record.monitoring.metrics
+    before = integration.revisions.get().record.monitoring.metrics
     client = sign_in(ann)
     url = "/integrations/filled/design/"
     form = parse(client.get(url).content).find("button", value=LABEL).find_parent("form")
     fields = {field["name"]: field.get("value", "") for field in form.select("input[name]")}
     client.post(form["action"], PlainForm(ann, "sla", slug="filled").fields | fields | {"text": LABEL})
-    integration.current.refresh_from_db()
-    *others, added = documents.parse(integration.current.document).monitoring.metrics
+    *others, added = documents.parse(integration.revisions.get().document).monitoring.metrics
     assert (tuple(others), added.name) == (before, "integration_filled_calls_refused_percent")
     assert LABEL not in client.get(url).content.decode()
 

@@ -8,6 +8,7 @@ from contextlib import suppress
 from copy import deepcopy
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from types import SimpleNamespace
 
 import grpc
 import pytest
@@ -44,10 +45,12 @@ NUMBERS = r"(\d{3}(?:(?:, | and | or status |–| to )\d{3})*)"
 def provider():
     """Answers with the status in the path, and counts the requests for each."""
 
+    counts: Counter[int] = Counter()
+
     class Provider(BaseHTTPRequestHandler):
         def do_POST(self):
             status = int(self.path.rpartition("/")[2])
-            server.counts[status] += 1
+            counts[status] += 1
             self.send_response(status)
             self.send_header("Content-Length", "0")
             self.end_headers()
@@ -56,9 +59,8 @@ def provider():
             pass
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Provider)
-    server.counts = Counter()
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield server
+    yield SimpleNamespace(counts=counts, server_port=server.server_port)
     server.shutdown()
     server.server_close()
 
@@ -98,7 +100,7 @@ def find_retried(document, provider):
 
 
 def read_statuses(lead, page):
-    statuses = set()
+    statuses: set[int] = set()
     for listed in re.findall(lead + NUMBERS, page):
         for first, last in re.findall(r"(\d{3})(?:–(\d{3}))?", listed):
             statuses.update(range(int(first), int(last or first) + 1))
@@ -169,8 +171,7 @@ def test_a_limit_that_is_not_shared_says_that_each_start_has_it_in_full(company,
 
 def remove_429_and_500(company, person, path, **fields):
     go_live(company, "payments", fill_template())
-    integration = Integration.objects.get()
-    typed = {"retry.retry_on_statuses": "502, 503", "etag": integration.in_force.etag} | fields
+    typed = {"retry.retry_on_statuses": "502, 503", "etag": Revision.objects.get().etag} | fields
     return sign_in(person).post(f"{PAGE}{path}?environment=production", typed)
 
 
@@ -205,8 +206,10 @@ def test_the_editor_changes_the_table_so_that_the_list_is_true(company, provider
     document, browser = fill_template(), sign_in(company.ann)
     document["contracts"][0]["policy"]["retry"]["retry_on_statuses"] = listed
     draft = company.draft("payments", document=document)
-    form = BeautifulSoup(browser.get(f"{PAGE}design/").text, "lxml").find("button", string=FOLLOW_LIST).parent
-    browser.post(form["action"], {"at": form.find("input", attrs={"name": "at"})["value"], "text": FOLLOW_LIST})
+    page = BeautifulSoup(browser.get(f"{PAGE}design/").text, "lxml")
+    [form] = page.select(f'form:has(> button[value="{FOLLOW_LIST}"])')
+    [place] = form.select("input[name=at]")
+    browser.post(str(form["action"]), {"at": place["value"], "text": FOLLOW_LIST})
     draft = Revision.objects.get(pk=draft.pk)
     assert find_retried(draft.document, provider) == set(listed)
     assert FOLLOW_LIST not in browser.get(f"{PAGE}design/").text
@@ -236,5 +239,5 @@ def test_the_registry_and_the_sdk_agree_on_the_codes_of_grpc(seed):
             if calls._is_retryable(for_grpc._translate_codes(served), outcome):
                 retried.add(code.name)
         [contract] = record.contracts
-        statuses = retried_failures.find_retried(contract, contract.policy.retry).statuses
-        assert set(retried_failures.name_statuses(contract, statuses)) == retried, stated
+        numbers = retried_failures.find_retried(contract, contract.policy.retry).statuses
+        assert set(retried_failures.name_statuses(contract, numbers)) == retried, stated

@@ -18,7 +18,7 @@ def describe_retried(contract: Contract, retry: Retry) -> str:
 def list_retry_changes(old: DesignRecord | None, new: DesignRecord) -> list[str]:
     if old is None or old.contracts == new.contracts:
         return []
-    sentences = []
+    sentences: list[str] = []
     for new_index, old_index in sorted(match(old.contracts, new.contracts).items()):
         if new.contracts[new_index].traits.is_call:
             sentences += _compare(old.contracts[old_index], new.contracts[new_index])

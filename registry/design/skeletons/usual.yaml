@@ -15,8 +15,7 @@ contracts.*.errors:
   - {needs: [http, breaker], status: 502/503, code: UNAVAILABLE, action: fail_fast}
   - {needs: [http, retries_502, retries_503], unless: [breaker], status: 502/503, code: UNAVAILABLE, action: retry_with_backoff}
   - {needs: [grpc], status: INVALID_ARGUMENT, action: fix_request}
-  - {needs: [grpc, tokens], status: UNAUTHENTICATED, action: refresh_credentials_and_retry_once}
-  - {needs: [grpc, credentials], unless: [tokens], status: UNAUTHENTICATED, action: alert_and_stop}
+  - {needs: [grpc, credentials], status: UNAUTHENTICATED, action: alert_and_stop}
   - {needs: [grpc], status: PERMISSION_DENIED, action: alert_and_stop}
   - {needs: [grpc], status: NOT_FOUND, action: check_resource}
   - {needs: [grpc], status: ALREADY_EXISTS, action: skip_as_duplicate}

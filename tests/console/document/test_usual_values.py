@@ -76,7 +76,7 @@ def test_inserting_everything_leaves_only_blanks_to_fill(catalog, ann, kind):
     assert offer is None
     assert load_revision().record.testing.environments
     codes = {finding.code for finding in revisions.list_findings(load_revision()) if not finding.is_checklist}
-    assert codes <= {"alert-route-incomplete", "topics-missing", *OPEN_FINDINGS.get(kind, ())}
+    assert codes <= {"alert-route-incomplete", "refusal-alert-missing", "topics-missing", *OPEN_FINDINGS.get(kind, ())}
 
 
 @pytest.mark.slow

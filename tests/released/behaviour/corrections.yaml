@@ -264,3 +264,18 @@
   test: tests/alerting/test_sync_command.py::test_a_file_that_is_mounted_alone_is_never_up_to_date
   wrong_until: 0.9.0
   differences: []
+
+- reason: A comparison named the statuses of the retry list, although the error table decided what was retried.
+  test: tests/template/test_sentences.py::test_each_page_names_the_statuses_that_are_really_retried
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: Calls that failed for lack of the service's own credentials were missing from the error rate.
+  test: tests/alerting/test_credential_failures.py::test_the_python_sdk_reports_a_dead_token_endpoint
+  wrong_until: 0.9.0
+  differences: []
+
+- reason: A correct provider failed the pact of an imported template, or with a second signed success status.
+  test: tests/template/test_bodies.py::test_only_a_correct_provider_passes_the_pact
+  wrong_until: 0.9.0
+  differences: []

@@ -184,7 +184,7 @@ def test_a_test_of_the_same_name_in_another_place_ends_no_failure(pipeline, form
     integration, system = Integration.objects.get(), System.objects.get(slug=CONSUMER)
     for place, failure, state in (("card", "<failure/>", "failed"), ("cash", "", "failed"), ("card", "", "passed")):
         files = {"shard": f"<testsuites>{form.format(place, PAID, failure)}</testsuites>"}
-        junit_reports.report(integration, to_version(integration.in_force), files, by=system)
+        junit_reports.report(integration, to_version(integration.revisions.get()), files, by=system)
         assert pipeline.read_gate("tests") == state
 
 
@@ -193,5 +193,5 @@ def test_a_test_with_a_class_is_the_same_on_each_machine_and_shard(pipeline):
     for number, failure, state in ((1, "<failure/>", "failed"), (2, "", "passed")):
         case = f'<testcase name="{PAID}" classname="Shop" file="/builds/{number}/shop.rb">{failure}</testcase>'
         files = {"shard": f'<testsuite name="rspec{number}">{case}</testsuite>'}
-        junit_reports.report(integration, to_version(integration.in_force), files, by=system)
+        junit_reports.report(integration, to_version(integration.revisions.get()), files, by=system)
         assert pipeline.read_gate("tests") == state
