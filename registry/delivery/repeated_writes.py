@@ -7,8 +7,8 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies
-from registry.design.record.policy import EnvironmentPolicy, OperationPolicy, Policy
-from registry.design.record.retried_failures import find_retried
+from registry.design.record.policy import EnvironmentPolicy, OperationPolicy, Policy, Retry
+from registry.design.record.retried_failures import TOO_MANY_REQUESTS, find_retried, name_statuses
 from registry.design.streams import is_stream, list_streams
 
 from .operations import list_routes
@@ -113,9 +113,18 @@ def _describe_attempts(contract: Contract, environment: str) -> str:
         sentences.append(f"The SDKs send {subject} up to {count} times in total, counting retries.")
     if not sentences:
         sentences.append("The SDKs send each write once.")
+        if refusals := _list_repeated_refusals(contract, common.retry):
+            sentences.append(f"Only one that is refused with {' or '.join(refusals)} is sent again.")
     for count, names in sorted(by_files.items()):
         sentences.append(f"Generated files may send {join_words(names)} up to {count} times.")
     return " ".join(sentences)
+
+
+def _list_repeated_refusals(contract: Contract, retry: Retry) -> list[str]:
+    statuses = find_retried(contract, retry).statuses & {TOO_MANY_REQUESTS} if retry.max_retries else ()
+    refreshing_rows = [row for row in contract.applied_errors if row.action == "refresh_credentials_and_retry_once"]
+    refreshed = [row.status for row in refreshing_rows if row.status and contract.traits.is_http]
+    return [*refreshed, *name_statuses(contract, statuses)]
 
 
 def _iter_writes(contract: Contract, environment: str) -> Iterator[tuple[str, Operation, OperationPolicy]]:

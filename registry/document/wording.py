@@ -57,13 +57,13 @@ def _explain_actions(contract: Contract) -> list[str]:
     actions = {row.action for row in contract.applied_errors}
     sentences = []
     if "back_off_retry_after" in actions:
-        sentences.append("Retry-After only delays that call's retry.")
+        sentences.append("Retry-After delays only that call.")
     if "fail_fast" in actions and contract.policy.circuit_breaker == CircuitBreaker():
-        sentences.append("Calls only fail fast where a breaker is signed.")
+        sentences.append("Failing fast needs a signed breaker.")
     elif "fail_fast" in actions:
-        sentences.append("Calls only fail fast once the breaker is open.")
+        sentences.append("Failing fast needs an open breaker.")
     if "skip_as_duplicate" in actions:
-        sentences.append("After an attempt without an answer, a duplicate isn't proof that the work was done.")
+        sentences.append("After an unanswered attempt, “already done” is unproven.")
     return [" ".join(sentences)] if sentences else []
 
 

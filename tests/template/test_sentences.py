@@ -13,7 +13,7 @@ from types import SimpleNamespace
 import grpc
 import pytest
 from bs4 import BeautifulSoup
-from integration_registry import LimitReached, OfflineRegistry, calls, for_grpc
+from integration_registry import CircuitOpen, LimitReached, OfflineRegistry, calls, for_grpc
 from integration_registry.settings import parse_defaults
 
 from console.live.release_comparison import apply_override
@@ -24,6 +24,7 @@ from registry.design.rules import check
 from registry.formats.importers.base import ImportOptions
 from registry.formats.importers.documents import design_document as importer
 from registry.models import Integration, Override, Release, Revision
+from registry.services.live import overrides
 from registry.services.live.plans.loading import load_plan
 from registry.services.live.plans.notes import list_notes
 from registry.services.live.plans.state import Action, Step
@@ -46,6 +47,7 @@ def provider():
     """Answers with the status in the path, and counts the requests for each."""
 
     counts: Counter[int] = Counter()
+    server_options = SimpleNamespace(retry_after="")
 
     class Provider(BaseHTTPRequestHandler):
         def do_POST(self):
@@ -53,6 +55,8 @@ def provider():
             counts[status] += 1
             self.send_response(status)
             self.send_header("Content-Length", "0")
+            if server_options.retry_after and status == 429:
+                self.send_header("Retry-After", server_options.retry_after)
             self.end_headers()
 
         def log_message(self, *_):
@@ -60,7 +64,7 @@ def provider():
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Provider)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield SimpleNamespace(counts=counts, server_port=server.server_port)
+    yield SimpleNamespace(counts=counts, options=server_options, server_port=server.server_port)
     server.shutdown()
     server.server_close()
 
@@ -90,7 +94,7 @@ def call(document, provider, statuses):
     provider.counts.clear()
     with OfflineRegistry({"payments": settings}) as registry, registry.integration("payments").http(name) as client:
         for status in statuses:
-            with suppress(LimitReached):
+            with suppress(CircuitOpen, LimitReached):
                 client.post(str(status))
     return Counter(provider.counts)
 
@@ -166,7 +170,7 @@ def test_a_limit_that_is_not_shared_says_that_each_start_has_it_in_full(company,
     for path in ("design/", "live/?environment=production"):
         page = text(browser.get(PAGE + path))
         assert "At most 6 per day for each process, since its start." in page
-        assert "The SDKs count retries too, and raise an error instead of sending a further call." in page
+        assert "The SDKs count retries too. Beyond a limit, they raise an error." in page
 
 
 def remove_429_and_500(company, person, path, **fields):
@@ -241,3 +245,49 @@ def test_the_registry_and_the_sdk_agree_on_the_codes_of_grpc(seed):
         [contract] = record.contracts
         numbers = retried_failures.find_retried(contract, contract.policy.retry).statuses
         assert set(retried_failures.name_statuses(contract, numbers)) == retried, stated
+
+
+def test_a_quick_override_says_that_it_holds_a_forced_breaker_longer(company, oncall):
+    go_live(company, "payments", fill_template())
+    patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
+    first = overrides.begin(
+        Integration.objects.get(), company.production, patch=patch, reason="Down", minutes=15, by=oncall
+    )
+    browser, url = sign_in(oncall), f"{PAGE}live/stop-retries/?environment=production"
+    warning = f"can last beyond {first.expires_at:%H:%M} UTC. That keeps the breaker of payments-api forced open."
+    assert warning in text(browser.get(url))
+    browser.post(url, {"reason": "Fewer calls"})
+    second = Override.objects.get(ended_at=None)
+    assert second.expires_at > first.expires_at
+    assert second.patch["contracts"]["payments-api"]["circuit_breaker"] == {"forced": "open"}
+
+
+def test_a_write_that_is_sent_once_names_the_refusals_after_which_it_is_not(company, provider):
+    document = fill_template()
+    document["contracts"][0] |= {"idempotent": False, "idempotency_header": None}
+    company.submit("payments", document=document)
+    page = text(sign_in(company.ann).get(f"{PAGE}review/"))
+    assert "each write once. Only one that is refused with 401 or 429 is sent again." in page
+    assert find_retried(document, provider) == {429}
+
+
+def test_the_breaker_says_that_it_counts_retries(company, provider):
+    document = fill_template()
+    document["contracts"][0]["policy"]["circuit_breaker"]["minimum_calls"] = 8
+    document["contracts"][0]["policy"]["rate_limit"]["shared_by_instances"] = True
+    company.draft("payments", document=document)
+    page = text(sign_in(company.ann).get(f"{PAGE}design/"))
+    assert "Each retry counts as a call." in page
+    assert "far below the limit. Instances share the limits:" in page
+    assert "While the registry is unreachable, that can happen far below the limit." in page
+    assert call(document, provider, [500] * 5)[500] == 8
+
+
+def test_retry_after_and_failing_fast_say_what_they_do_not_cover(company, provider):
+    document = fill_template()
+    company.draft("payments", document=document)
+    page = text(sign_in(company.ann).get(f"{PAGE}design/"))
+    assert "Retry-After delays only that call. Failing fast needs an open breaker." in page
+    assert "After an unanswered attempt, “already done” is unproven." in page
+    provider.options.retry_after = "60"
+    assert call(document, provider, [429, 429, 503]) == {429: 2, 503: 4}

@@ -12,7 +12,7 @@ from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.models import Environment, Override, ScheduledRelease
 from registry.services.live.plans import obstacles, risks
-from registry.services.live.plans.plan import Ending, Plan
+from registry.services.live.plans.plan import Ending, Plan, build_overlay
 from registry.services.live.plans.remnants import Remnant
 from registry.services.live.plans.state import Action
 from registry.support.errors import Invalid
@@ -219,10 +219,11 @@ def _describe_override(plan: Plan) -> Iterator[Note]:
         return
     subject = f"{override.begun_by.name}’s override in {plan.environment.name}"
     if plan.step.action == Action.BEGIN_OVERRIDE:
-        yield Note(
-            f"Any further change will be added to {subject} (“{override.reason}”).",
-            "It will end together with that override.",
-        )
+        ending = f"Both end at the later time, so its values can last beyond {override.expires_at:%H:%M} UTC."
+        overlay = build_overlay(plan.before)
+        forced = [f"That keeps the breaker of {name} forced {state}." for name, state in overlay.forced.items()]
+        headline = f"Any further change will be added to {subject} (“{override.reason}”)."
+        yield Note(headline, " ".join([ending, *forced]), is_warning=bool(forced))
     elif plan.step.action == Action.EXTEND_OVERRIDE:
         yield Note(f"This extends {subject} beyond {override.expires_at:%H:%M} UTC.", "Its values stay the same.")
     elif plan.step.action == Action.END_OVERRIDE and plan.revision:
