@@ -331,7 +331,7 @@ def test_board_says_which_instances_ignore_which_setting(
     assert "2 instances ignore operation policies and shared limits. 1 instance ignores shared limits." in page
     assert page.count("Ignores") == 3
     assert "Ignores operation policies and shared limits." in page
-    assert "46.5 % share of the rate limits of payments-api" in page and "registry is unreachable" not in page
+    assert "46.5 % share of the rate limits of payments-api" in page and "a minute if the registry" not in page
     shares = {"payments-api": ShareRequest(600, share_ppm=5_000)}
     send_report("new", features="operations, shared-limits", release=2, shares=shares)
     assert "Only 3.0 calls a minute if the registry is unreachable." in text(sign_in(ann).get(LIVE))
