@@ -143,5 +143,7 @@ def test_next_runs_follow_typing_and_answers(live_server, context, draft, ann, v
     page.get_by_role("button", name="GB-ENG").click()
     expect(runs).to_contain_text("United Kingdom, ENG")
     expect(runs.get_by_role("cell", name="20:00")).to_have_count(5)
+    # A value that happens to be scrolled behind the top bar would count as too small.
+    page.evaluate("scrollTo(0, 0)")
     assert violations(page) == []
     leave(page)
