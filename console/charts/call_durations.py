@@ -81,6 +81,13 @@ class Picture:
     def has_timeouts(self) -> bool:
         return any(row.timeout for row in self.rows)
 
+    @property
+    def needs_attention(self) -> bool:
+        """False if the signed timeout stays, and nothing speaks against it."""
+        if self.is_changed or self.proposals or self.remarks:
+            return True
+        return any(row.lost or not row.timeout for row in self.rows)
+
 
 def draw_all(
     traffic: Traffic,

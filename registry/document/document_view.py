@@ -123,11 +123,15 @@ class DocumentView:
         return self.before is not None and alert_coverage.list_rows(self.before, self.word_matching) != self.alert_rows
 
     @cached_property
+    def consequences(self) -> list[Consequence]:
+        consequences = assess(self.before, self.record, matching=self.word_matching) if self.before else []
+        return withhold_praise(consequences, self.before, self.record)
+
+    @cached_property
     def consequences_by_block(self) -> dict[str, list[Consequence]]:
         """The consequences by block. Each is shown beside the change that is nearest to its cause."""
         groups = defaultdict(list)
-        consequences = assess(self.before, self.record, matching=self.word_matching) if self.before else []
-        for consequence in withhold_praise(consequences, self.before, self.record):
+        for consequence in self.consequences:
             node = self.root.find_nearest(consequence.path)
             if not has_changes(node.find_block()):
                 outer = next(outer for outer in node.walk_up() if outer.change or outer.parent is None)
@@ -192,12 +196,12 @@ class DocumentView:
 
     @cached_property
     def promises_by_block(self) -> ByBlock[Promise]:
-        """The promises of each block. Only the version that production serves has any."""
+        """The promises of each block. Only the version that is live in production has any."""
         return {}
 
     @cached_property
     def environments_behind(self) -> dict[str, list[Environment]]:
-        """The environments that still serve an older version, grouped by that version."""
+        """The environments in which an older version is live, grouped by that version."""
         return {}
 
     @cached_property
@@ -209,6 +213,14 @@ class DocumentView:
     def scenario_results(self) -> dict[str, Any] | None:
         """The results of the test scenarios, or None if none are expected yet, as for a draft."""
         return None
+
+    @cached_property
+    def shared_test_time(self) -> datetime | None:
+        """When the scenarios were tested, if several results are from one run. The margin then says it once."""
+        results = self.scenario_results or {}
+        standings = filter(None, (results.get(scenario.title or "") for scenario in self.record.testing.scenarios))
+        times: list[datetime] = [standing.tested_at.replace(microsecond=0) for standing in standings]
+        return times[0] if len(times) > 1 and len(set(times)) == 1 else None
 
     def build_link(self, page: str, *arguments: str) -> str:
         """An exported file has no links to the console, which a partner can't open."""

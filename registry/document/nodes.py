@@ -34,7 +34,7 @@ class Node(AnsweredNode):
 
     @property
     def is_typed(self) -> bool:
-        """An attachment's hash follows from its file, and two values are chosen under *Safe to repeat*."""
+        """An attachment's hash follows from its file, and two values are chosen under *Idempotent*."""
         return self.is_value and self.pattern not in _NOT_TYPED
 
     @property
@@ -197,6 +197,8 @@ class Block:
     """Further buttons under *Add*."""
     question_template = ""
     """What its author is asked below its values."""
+    fallbacks_template = "document/blocks/fallbacks.html"
+    """Where `describe_fallbacks` stands."""
     shows_alerts = False
     """Whether the record's alerts stand below its values, each with its receivers."""
 

@@ -1,4 +1,4 @@
-"""The control "Safe to repeat". The provider's behaviour decides the answer, so nothing is preselected."""
+"""The control "Idempotent". The provider's behaviour decides the answer, so nothing is preselected."""
 
 from django.utils.text import capfirst
 
@@ -74,7 +74,7 @@ def spread_answer(contract: Node) -> list[str]:
         row["path"].stored = remaining[row.stored.operation].path
     if answer == ONLY_QUERIES:
         return ["Operations no longer need a path or an answer of their own, so those were removed. You can undo this."]
-    return ["No operation is marked as safe to repeat any more. You can undo this."]
+    return ["No operation is marked as idempotent any more. You can undo this."]
 
 
 def _find_new_answer(contract: Node) -> str | None:

@@ -17,6 +17,7 @@ def test_a_new_alert_is_for_nobody_until_it_is_ticked(visit, violations):
     row = page.locator(".alert-coverage tr", has_text="No data from any caller")
     expect(row).to_contain_text("nobody")
     author.write("monitoring.metrics.4.lasting", "20 min")
+    page.get_by_text("Choose the alerts of a route").click()
     form = page.locator(".alert-ticks").first
     form.locator("summary").click()
     checkbox = form.get_by_label("No data from any caller for 20 minutes")

@@ -5,10 +5,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from registry.design.definitions.graphql_operations import derive_name, list_graphql_operations
+from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_named_operations
 from registry.design.record.findings import Problem
-from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker
+from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, CircuitBreaker, Timeouts
 from registry.design.writing.deriving import fits_strategy
 from registry.document import safety
 from registry.document.blocks.lists import ListBlock, NewLine
@@ -123,12 +124,17 @@ class BreakerBlock(PolicyBlock):
 
 
 class TimeoutsBlock(PolicyBlock):
-    def list_fallbacks(self, node: Node) -> Mapping[str, object]:
-        return FALLBACK_TIMEOUTS_MS
+    fallbacks_template = "document/blocks/unsigned_timeouts.html"
 
     def describe_fallbacks(self, node: Node) -> str:
-        sentence = super().describe_fallbacks(node)
-        return sentence and f"{sentence} A service that starts its SDK with mode=signed keeps its own timeouts."
+        """A service either keeps its own timeouts or takes the SDK's, so the record can name no number."""
+        unsigned = [name.removesuffix("_ms") for name in FALLBACK_TIMEOUTS_MS if getattr(node.stored, name) is None]
+        if not unsigned or node.contract is None or not node.contract.stored.traits.is_call:
+            return ""
+        policy = node.contract.stored.policy
+        is_signed_below = any(own.timeouts != Timeouts() for own in (*policy.operations, *policy.environments))
+        subject = f"No {join_words(unsigned, 'or')} timeout is signed" if node.is_stated else "Not signed"
+        return f"{subject}{', except below' if is_signed_below else ''}: each service decides."
 
 
 class OperationSettingsBlock(PolicyBlock):

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from registry.delivery.repeated_writes import has_retries
 from registry.design.definitions.graphql_operations import find_graphql_operation, list_graphql_operations
 from registry.design.diff.matching import match
 from registry.design.quantities.plurals import format_count, join_words
@@ -44,6 +45,10 @@ class Timeline:
     def length_ms(self) -> int:
         return sum(segment.length_ms for segment in self.segments)
 
+    @property
+    def has_retries(self) -> bool:
+        return len(self.segments) > 1
+
 
 @dataclass(frozen=True, slots=True)
 class Bar:
@@ -66,14 +71,18 @@ class Picture:
 
     @property
     def rows(self) -> list[tuple[Timeline, list[Bar], str]]:
-        """Each time line with its bars and the place of its total timeout, if it has one."""
+        """Each time line with its bars and the place of its total timeout, if it has one.
+
+        A single attempt only gets a bar where it is compared with retries.
+        """
+        is_compared = self.has_common_scale and any(timeline.has_retries for timeline in self.timelines)
         scales_ms = [max(1, timeline.length_ms, timeline.total_timeout_ms or 0) for timeline in self.timelines]
         if self.has_common_scale:
             scales_ms = [max(scales_ms)] * len(scales_ms)
         return [
             (
                 timeline,
-                [_build_bar(segment, scale_ms) for segment in timeline.segments],
+                [_build_bar(segment, scale_ms) for segment in timeline.segments if timeline.has_retries or is_compared],
                 f"{100 * timeline.total_timeout_ms / scale_ms:.2f}%" if timeline.total_timeout_ms else "",
             )
             for timeline, scale_ms in zip(self.timelines, scales_ms, strict=True)
@@ -97,6 +106,22 @@ def draw(contract: Contract) -> Picture | None:
         _build_timelines(contract, _list_own_calls(contract).values()), MAX_PICTURES, "pictures of calls"
     )
     return Picture(contract.name or "", tuple(timelines), has_common_scale=False) if timelines else None
+
+
+def find_worst_timeline(contract: Contract) -> Timeline | None:
+    """Return that of the call that can take longest, or None if the duration of any call isn't known."""
+    timelines = []
+    for calls in (*_group_ordinary_calls(contract), *_list_own_calls(contract).values()):
+        timeline = _build_timeline(contract, calls)
+        if timeline is None or not timeline.segments:
+            return None
+        timelines.append(timeline)
+    return max(timelines, key=lambda timeline: timeline.length_ms)
+
+
+def draw_retries(contract: Contract) -> Picture | None:
+    """Without retries, the worst case would only repeat a timeout."""
+    return draw(contract) if has_retries(contract) else None
 
 
 def _group_ordinary_calls(contract: Contract) -> list[_Calls]:
@@ -250,13 +275,13 @@ def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
     if retried.has_network_errors:
         exceptions.append("can't be reached")
     if not exceptions:
-        return " It isn't known to be safe to repeat, so the SDKs don't retry it."
+        return " It isn't known to be idempotent, so the SDKs don't retry it."
     condition = f"only retry it if the provider {' or '.join(exceptions)}"
-    return f" It isn't known to be safe to repeat, so the SDKs {condition}: then up to {retry.attempts} attempts."
+    return f" It isn't known to be idempotent, so the SDKs {condition}: then up to {retry.attempts} attempts."
 
 
 def _retries_only_refusals(contract: Contract, retry: Retry) -> bool:
-    """Whether only 429 is retried. In that case, it doesn't matter whether a call is safe to repeat."""
+    """Whether only 429 is retried. In that case, it doesn't matter whether a call is idempotent."""
     retried = find_retried(contract, retry)
     return not retried.is_empty and not retried.may_follow_work
 

@@ -61,6 +61,13 @@ class Drawing:
         return self.view.alert_rows if self.node.block.shows_alerts else []
 
     @property
+    def folds_alerts(self) -> bool:
+        """The alerts repeat the metrics and the routes, so they only stand out if one is for nobody, or has changed."""
+        if not self.alert_rows or self.view.is_on_paper or self.view.has_changed_alerts:
+            return False
+        return all(alert.receivers for alert in self.alert_rows)
+
+    @property
     def durations_html(self) -> SafeString:
         return self.view.render_durations(self.node)
 
@@ -152,7 +159,7 @@ class Drawing:
 
     @cached_property
     def live_values(self) -> list[tuple[Node, str]]:
-        """The values that services are served differently, each with what they get."""
+        """The values that are live with another value, each with that value."""
         sentences = self.view.live_values
         if not any(address.startswith(self.node.address) for address in sentences):
             return []

@@ -1,4 +1,4 @@
-"""Finds the values of a record that services are served differently: after an override or an edit."""
+"""Finds the values of a record that are live with another value: after an override or an edit."""
 
 import operator
 from collections import defaultdict
@@ -26,7 +26,7 @@ class LiveDifferences:
     sentences: dict[str, str] = field(default_factory=dict)
     """By the address of a value, such as "live in Production: 0"."""
     behind: dict[str, list[Environment]] = field(default_factory=dict)
-    """The environments that serve each older version. Values that only differ for that reason get no sentence."""
+    """The environments in which each older version is live. Values that only differ for that reason get no sentence."""
 
 
 def load_differences(integration: Integration, record: DesignRecord, content_hash: str) -> LiveDifferences:
@@ -100,7 +100,7 @@ def _look_up(settings: Any, path: Path) -> Any:
 
 
 def _iter_paths(record: DesignRecord, environment: str) -> Iterator[tuple[str, Path]]:
-    """Yield the address of each value that is served, with its path in the settings."""
+    """Yield the address of each live value, with its path in the settings."""
     for index, contract in enumerate(record.contracts):
         for address, path in _iter_contract_paths(contract, environment):
             yield f"contracts.{index}.{address}", ("contracts", contract.name or "", *path)

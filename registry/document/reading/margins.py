@@ -40,6 +40,7 @@ def render_margin(canvas: Canvas) -> SafeString:
         "contacts": address == "parties" and view.changed_contacts,
         "promises": view.promises_by_block.get(address),
         "lacks_results": not view.promises_by_block and _lacks_results(view, drawing.node),
+        "tested_at": address == "testing.scenarios" and view.shared_test_time,
         "findings": findings,
         "needed": needed,
         "lacks_events": lacks_events,

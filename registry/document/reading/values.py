@@ -55,7 +55,7 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
     elif node.parent and node.parent.identity == NEW_ROW:
         classes, content = "value is-new", SafeString()
     else:
-        classes, content = "value not-stated", SafeString("not stated" if blank else "—")
+        classes, content = "value not-stated", SafeString("—")
     if node.spec.name in _LITERAL_FIELDS and node.stored:
         classes += " is-literal"
     element = "div" if node.spec.kind == "code" else "span"

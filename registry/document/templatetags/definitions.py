@@ -15,11 +15,11 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Definition
 from registry.document.next_runs import Preview, build_preview
 from registry.document.pictures import message_picture
-from registry.document.pictures.policy_picture import draw as draw_policy
+from registry.document.pictures.policy_picture import draw_retries
 from registry.document.proto_tables import ProtoTables, TypeLink, build_tables
 
 register = template.Library()
-register.filter("policy_picture", draw_policy)
+register.filter("retry_picture", draw_retries)
 register.filter("positions", layouts.format_positions)
 register.filter("message_picture", message_picture.draw)
 

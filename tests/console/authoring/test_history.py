@@ -124,7 +124,7 @@ def test_history_query_count_is_constant(second: Integration, ann: Person, by_an
 
 def test_restore_shows_a_preview_first(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
-    assert "A new draft is created from 1.2, which is in force" in text(page)
+    assert "A new draft is created from the approved version 1.2" in text(page)
     assert {read_text(mark) for mark in parse(page.content).select("del")} == {"4 h"}
     assert Revision.objects.filter(integration=second).count() == 2
 
@@ -184,7 +184,7 @@ def test_user_without_edit_rights_cannot_restore(second: Integration, client: Cl
 
 def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{BASE}/?revision=1.0")
-    assert "1.0 is not in force. It was superseded by a later version; 1.2 is the approved version." in text(page)
+    assert "1.0 is superseded. 1.2 is the approved version." in text(page)
     assert f'href="{BASE}/diff/?from=1.0&amp;to=1.2"' in page.content.decode()
     assert f'href="{BASE}/restore/?from=1.0"' in page.content.decode()
     assert "not in force" not in text(by_ann.get(f"{BASE}/design/"))
@@ -193,5 +193,5 @@ def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Cli
 def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, cora: Person, by_ann: Client) -> None:
     revisions.start_draft(second, by=ann)
     assert "Your edits go into draft 1.3. Version 1.2 stays live in Production." in text(by_ann.get(DESIGN))
-    assert "1.3 is not in force. It is a draft; 1.2 is the approved version." in text(sign_in(cora).get(DESIGN))
-    assert "1.2 is in force. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))
+    assert "1.3 is a draft. 1.2 is the approved version." in text(sign_in(cora).get(DESIGN))
+    assert "1.2 is the approved version. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))

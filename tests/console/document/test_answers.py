@@ -72,7 +72,7 @@ def test_an_answer_is_served_and_checked_like_a_blank(draft, ann):
     assert "answers" in documents.hash_sections(record)
     block = parse(window.client.get(DESIGN).content).find(id=f"block-{TIMEOUTS}")
     assert "To read: the other party decides" in read_text(block)
-    assert "the SDKs use these defaults: read timeout 5 s" in read_text(block)
+    assert "Without a number here, each service decides." in read_text(block)
     assert not block.select(".is-blank")
 
 

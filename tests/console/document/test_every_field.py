@@ -15,7 +15,7 @@ from tests.record_fields import build_full_document, list_cases
 pytestmark = pytest.mark.long("sweeps")
 
 NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name", "contracts.0.idempotent_by_nature"}
-"""A hash follows from its file, a custom field's name from its definition, and the last from *Safe to repeat*."""
+"""A hash follows from its file, a custom field's name from its definition, and the last from *Idempotent*."""
 
 
 def read_value(page, address):

@@ -20,7 +20,7 @@ SERVED_NAMES = {
     "guarantee": {"ordering"},
     "idempotent": {"idempotent", "idempotency_header"},
 }
-"""A choice's names in the settings, where they differ. *Safe to repeat* is one control for two settings."""
+"""A choice's names in the settings, where they differ. *Idempotent* is one control for two settings."""
 
 
 @pytest.fixture
