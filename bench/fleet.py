@@ -129,7 +129,7 @@ reads from the replica. Each instance has its own stream, and all use the same i
 its settings over 64 connections per front. They send no reports. Times start with the request that makes the release,
 and are medians of {ROUNDS} releases.
 
-| instances | fronts | connected | notified | last served | fronts' time per release | idle cores | memory per front |
+| instances | fronts | connected | notified | last updated | fronts' time per release | idle cores | memory per front |
 |---:|---:|---:|---:|---:|---:|---:|---:|
 {rows}
 

@@ -56,7 +56,7 @@ round_s = time.monotonic() - started
 assert StoredCondition.objects.get(level=0).integration == last.integration
 [pause_s] = [job["schedule"] for job in settings.CELERY_BEAT_SCHEDULE.values() if job["task"].endswith("promises")]
 print(f"a round of the worker takes {round_s:.1f} s, and finds a failed check that was last in line. One begins every "
-    f"{pause_s:.0f} s. Judging all {Judgement.objects.count():,} served versions takes {first_s:.0f} s.")
+    f"{pause_s:.0f} s. Judging all {Judgement.objects.count():,} live versions takes {first_s:.0f} s.")
 """
 
 

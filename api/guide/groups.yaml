@@ -72,10 +72,10 @@
 
 - title: Releases and overrides
   description: >-
-    See what each environment serves, and change it. Approvers promote and roll back signed versions.
+    See what is live in each environment, and change it. Approvers promote and roll back signed versions.
     People on call override values for up to eight hours.
   operations:
-    list_served_settings: List what is served, and the running overrides
+    list_served_settings: List what is live, and the active overrides
     begin_override: Start an override
     list_overrides: List an integration's overrides
     extend_override: Extend an override
@@ -146,7 +146,7 @@
     get_monitoring_file: Get an integration's rules or dashboard
     get_monitoring_file_of_all: Get one monitoring file for all integrations
     receive_alerts: Send alerts from Alertmanager
-    list_promises: See whether what was signed is in force
+    list_promises: See whether what was signed really runs
     list_alerts: List an integration's alerts
     list_synthetic_checks: List synthetic checks
     start_synthetic_check: Start or change a synthetic check

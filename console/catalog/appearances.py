@@ -58,7 +58,7 @@ def list_inherited_urls(system_slug: str, environment: str = "") -> list[Any]:
     arguments = ("revision__document", "environment__slug", "integration", "revision", Value(system_slug))
     rows = periods.annotate(url=Sql(_INHERITED_URL, *arguments, output_field=CharField())).filter(url__isnull=False)
     columns = ("integration__name", "integration__slug", "environment__name", "url")
-    return shorten(rows.order_by(*columns).values_list(*columns, named=True).distinct(), MAX_LISTED, "served URLs")
+    return shorten(rows.order_by(*columns).values_list(*columns, named=True).distinct(), MAX_LISTED, "live URLs")
 
 
 def describe_doubts(system_slug: str, filters: MapFilters) -> dict[str, Any]:

@@ -439,7 +439,7 @@ def _find_release(request: PageRequest, slug: str) -> tuple[Integration, Release
     environment = min(environments, key=lambda candidate: candidate.distance, default=None)
     before = releases.get_in_force(integration, environment) if environment else None
     if before is None:
-        raise Http404("No settings are served there.")
+        raise Http404("No settings are live there.")
     return integration, before
 
 

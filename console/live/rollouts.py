@@ -69,7 +69,7 @@ def _get_rollout(slug: str, key: int) -> Rollout:
 
 
 def _confirm(request: PageRequest, slug: str, ended_rollout: Rollout, version: str) -> HttpResponse:
-    messages.success(request, f"{ended_rollout.environment.name} serves {version} to all instances.")
+    messages.success(request, f"{version} is live for all instances in {ended_rollout.environment.name}.")
     return redirect("rollout", slug, ended_rollout.pk)
 
 

@@ -40,7 +40,7 @@ ROUTES_BY_PAGE = {
     "review/inbox.md#let-someone-sign-while-you-are-away": ("/account/away/",),
     "review/confirm.md": (f"{INTEGRATION}/confirm/", "/organisation/review-dates/"),
     "release/environments.md": ("/environments/",),
-    "release/environments.md#see-what-an-environment-serves": (f"{INTEGRATION}/live/",),
+    "release/environments.md#see-what-is-live-in-an-environment": (f"{INTEGRATION}/live/",),
     "release/change-a-setting.md": (f"{INTEGRATION}/live/change/",),
     "release/promote.md": (f"{INTEGRATION}/live/release/", f"{INTEGRATION}/live/scheduled/"),
     "release/promote.md#roll-back": (f"{INTEGRATION}/live/roll-back/",),

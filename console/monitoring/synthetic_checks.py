@@ -96,7 +96,7 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
         if not fields.pop("fetches_token", False):
             fields["token_endpoint"] = ""
         check = synthetic_checks.start(integration, target.environment, contract, **fields, by=get_user(request))
-        when = "once it is served" if check.is_paused else "within a minute"
+        when = "once it is live" if check.is_paused else "within a minute"
         messages.success(request, f"{place} is checked {when}.")
         return redirect(overview_url)
 

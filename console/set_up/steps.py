@@ -21,7 +21,7 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
     has_colleagues = Person.objects.filter(is_active=True, is_machine=False)[1:2].exists()
     steps = [
         Step(
-            "Serve your first settings",
+            "Make your first settings live",
             "Write a design record, have it approved, and connect a service.",
             reverse("integrations" if has_integrations else "integration-new"),
             Token.objects.filter(kind=Token.Kind.SERVICE).exists(),

@@ -41,7 +41,7 @@ WAIT_FOR_WEB_S = 3.5
 WEB_STARTS_WITHIN_S = 30
 """How long requests wait for the first web process, if it starts together with the front."""
 Headers = list[tuple[bytes, bytes]]
-RESTARTING_MESSAGE = "The console is restarting. Live settings are still served."
+RESTARTING_MESSAGE = "The console is restarting. Live settings are still available."
 TIMEOUT_MESSAGE = "The request took too long."
 UNEXPECTED_MESSAGE = "Something went wrong on our side."
 MALFORMED_MESSAGE = "The request's headers are invalid."

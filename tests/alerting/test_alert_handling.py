@@ -158,7 +158,7 @@ def test_the_upgrade_names_the_records_whose_alerts_change(approved, ann, sign, 
     version = versions.approve(Design("platform").build_document(), ann, sign).version
     [line] = upgrade.describe_changed_alerts()
     assert line.startswith(
-        f"{SLUG}: production gets the alerts of 1.0, which it serves, instead of those of {version}."
+        f"{SLUG}: production gets the alerts of 1.0, which is live there, instead of those of {version}."
     )
     older_tables = [name for name in connection.introspection.table_names() if name != "registry_rulereading"]
     monkeypatch.setattr(connection.introspection, "table_names", lambda *_: older_tables)

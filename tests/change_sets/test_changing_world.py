@@ -76,7 +76,7 @@ def test_a_set_promotes_only_its_own_version(production, ann, zoe, sign, monkeyp
     post(zoe, PROMOTE, {"chosen": list_boxes(open_page(zoe, PROMOTE))})
     sign(steps.submit_alone(steps.edit("refunds", reword, ann), ann))
     steps.work()
-    assert list_refusals() == {"Staging serves 1.2 now, and not 1.1. Check that version before you promote it."}
+    assert list_refusals() == {"1.2 is live in Staging now, and not 1.1. Check that version before you promote it."}
     assert Release.objects.filter(integration__slug="refunds", environment=production).count() == 1
 
 

@@ -25,7 +25,7 @@ def test_the_margin_names_an_environment_that_is_behind_once_and_marks_only_the_
     window.type("contracts.0.policy.retry.max_retries", "1")
     remarks = parse(window.client.get(DESIGN).content).select(".remark.is-live")
     assert list(map(read_text, remarks)) == [
-        "Production serves 1.0. What differs",
+        "1.0 is live in Production. What differs",
         "Max retries is currently 3 in Local and Staging",
     ]
     assert "321 ms" in text(window.client.get(remarks[0].a["href"]))

@@ -89,15 +89,15 @@ def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monke
         return [text(browser.get(path)) for path in ("/systems/beta/", "/systems/beta/down/")]
 
     company.approve("first", NEW)
-    assert "still serves" not in " ".join(read_pages())
-    assert "Staging still serves" in text(browser.get("/systems/beta/down/?environment=staging"))
+    assert "URL is still live in" not in " ".join(read_pages())
+    assert "URL is still live in Staging" in text(browser.get("/systems/beta/down/?environment=staging"))
     company.promote("first")
     system, downtime = read_pages()
     assert "Who needs it It was replaced" in system and "Nothing that is live" not in downtime
-    assert f"Production still serves this system's URL: {url}" in downtime
-    assert "still serves" in text(browser.get("/landscape/?system=beta"))
+    assert f"this system's URL is still live in Production: {url}" in downtime
+    assert "URL is still live in" in text(browser.get("/landscape/?system=beta"))
     company.draft("second", Design("beta", "delta", "internal"))
-    assert "its URL is still served" in text(browser.get("/landscape/?system=beta"))
+    assert "its URL is still live" in text(browser.get("/landscape/?system=beta"))
     document = landscape.build_document()
     document["contracts"][0]["base_urls"][-1]["url"] = "https://gamma.example.com"
     monkeypatch.setattr(landscape, "build_document", lambda: document)

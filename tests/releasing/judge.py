@@ -7,13 +7,16 @@ from tests.releasing import documents
 from tests.releasing.model import ENVIRONMENTS, Model
 from tests.releasing.steps import FIRST_DESIGN
 
-VERBS = {"serves": "served", "rolls out": "rollout", "has a schedule for": "schedule"}
+REMNANT_SENTENCES = {
+    "served": r"\d is still live in (\w+)\.",
+    "rollout": r"(\w+) still rolls out \d",
+    "schedule": r"(\w+) still has a schedule for \d",
+}
 
 
 def list_unsaid(model, environment, text):
     """Return where a plan's sentences and the model disagree about what follows from the last step."""
-    sentences = re.findall(rf"(\w+) still ({'|'.join(VERBS)}) \d", text)
-    named = {(VERBS[verb], name.lower()) for name, verb in sentences}
+    named = {(kind, name.lower()) for kind, pattern in REMNANT_SENTENCES.items() for name in re.findall(pattern, text)}
     faults = sorted(named ^ {(kind, name) for kind, name, _ in model.find_remnants(environment)})
     if model.is_override_cut_short(environment) != ("cuts the override short" in text):
         faults.append(("cut short", environment))

@@ -45,7 +45,7 @@ def test_a_rollback_names_what_others_keep_and_leads_there(judge, installation):
     judge.take("schedule", "production", version=1, minutes=10, by="abe")
     installation.prefers_pages = True
     judge.take("roll_back", version=0, by="abe")
-    assert "Staging still serves 1.1. Roll Staging back" in installation.page
+    assert "1.1 is still live in Staging. Roll Staging back" in installation.page
     assert "1.1 was rolled back in Local. Production still has a schedule" in text(
         open_live(installation, "production")
     )

@@ -85,7 +85,7 @@ def test_a_rollback_counts_everywhere(judge, installation):
     judge.take("approve", design=SHORTER)
     assert "was rolled back in Local, and this version has its values." in read_page(installation, "/")
     judge.take("publish", "staging", version=1, by="abe")
-    assert "was served in Local" not in installation.page
+    assert "was live in Local" not in installation.page
 
 
 def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):
@@ -185,7 +185,7 @@ def test_calls_of_a_dropped_contract_are_an_outage(judge, installation):
         integrations={SLUG: instances.IntegrationReport(served["release"], served["content_hash"], counters=counters)},
     )
     page = read_page(installation, "/problems/")
-    assert "The served version has no contract payments-api" in page
+    assert "The live version has no contract payments-api" in page
     assert "Roll back to 1.0" in page
 
 
@@ -262,7 +262,7 @@ def test_a_rollback_that_is_done_already_shows_no_end_of_the_override(judge, ins
     judge.take("approve", design=SHORTER)
     judge.take("roll_back", "local", version=0, by="abe")
     page = read_page(installation, f"{PAGES}/live/roll-back/?environment=local&to={number}")
-    assert "serves 1.0 already" in page
+    assert "1.0 is already live" in page
     assert "no longer forced" not in page
 
 

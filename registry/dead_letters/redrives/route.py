@@ -133,7 +133,7 @@ class Route:
         if self.release is None and not self.is_set_by_hand:
             return f"{source.owner.name} has no release in {environment_name}, so no design names {self.name}."
         if self.topic is None and not self.is_set_by_hand:
-            return f"The design in force in {environment_name} no longer names {self.name}."
+            return f"The design that is live in {environment_name} no longer names {self.name}."
         if not (source.is_active and source.broker.is_active):
             return "This source, or its broker, is switched off."
         if not source.reads:

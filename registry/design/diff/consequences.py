@@ -50,10 +50,12 @@ def _assess_contracts(old: DesignRecord, new: DesignRecord) -> Iterator[Conseque
             yield from assess_terms(before, contract, name, path)
     added = _list_unmatched_names(new, set(pairs))
     if added and old.contracts:
-        yield Consequence("Contracts", f"now served: {format_names(added)}", path="contracts")
+        yield Consequence("Contracts", f"added to the live settings: {format_names(added)}", path="contracts")
     removed = _list_unmatched_names(old, set(pairs.values()))
     if removed:
-        yield Consequence("Contracts", f"no longer served: {format_names(removed)}", verdict="worse", path="contracts")
+        yield Consequence(
+            "Contracts", f"removed from the live settings: {format_names(removed)}", verdict="worse", path="contracts"
+        )
 
 
 def _assess_saga(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:

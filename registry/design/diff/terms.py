@@ -34,7 +34,7 @@ _DURATION_LABELS = {"token_lifetime": "a token is valid for", "rotation_period":
 def assess_terms(old: Contract, new: Contract, name: str, path: str) -> Iterator[Consequence]:
     """Compare a contract that is in both records."""
     if old.name and new.name:
-        yield from compare_text(name, "settings are served under a new name", old.name, new.name, path=f"{path}.name")
+        yield from compare_text(name, "the live settings get a new name", old.name, new.name, path=f"{path}.name")
     yield from compare_choice(name, "protocol", old.protocol, new.protocol, path=f"{path}.protocol")
     for field, what in _CONTRACT_LABELS.items():
         yield from compare_text(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")

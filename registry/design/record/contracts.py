@@ -383,9 +383,9 @@ class Contract(Part):
     address: Line | None = optional_field(
         "mllp://lab.example.com:6661", address_of="provider", on_change=once_stated("not_compared")
     )
-    """Where the provider is reached, with any scheme. Only people read it: it is never called or served."""
+    """Where the provider is reached, with any scheme. Only people read it: nothing calls it."""
     idempotent: YesNo | None = optional_field(True, on_change=HARMLESS)
-    """Whether the same request or file can be sent twice without harm."""
+    """Idempotent means that the same request or file can be sent twice without harm."""
     idempotent_by_nature: YesNo | None = optional_field(True, title="Idempotent by its nature", on_change=HARMLESS)
     """Whether the SDKs also repeat each listed POST and PATCH of an idempotent contract that names no header."""
     retries_only_queries: YesNo | None = optional_field(

@@ -25,7 +25,7 @@ class RelatedPlace:
     integration: str
     version: str
     state: str
-    """The state of the version: the one in force, or else the newest."""
+    """The state of the version: the approved one, or else the newest."""
     path: str
 
     @property

@@ -315,7 +315,7 @@ REQUIREMENTS = (
     Requirement("sampling-missing",   Tracing,        ("sampling",),                                  "SABF", "WWHH",
            "The sampling rate determines how likely it is that a failed call was traced.", _needs_tracing),
     Requirement("sampling-percent-missing", Sampling, ("percent",),                                   "SABF", "WWHH",
-           "Without a percentage, services are served no sampling rate for this environment."),
+           "Without a percentage, the live settings have no sampling rate for this environment."),
     Requirement("dashboard-missing",  Tracing,        ("tool", "dashboard_url"),                      "SABF", "WHHH",
            "People on call need a dashboard to open first.", _needs_tracing),
     Requirement("alert-routes-missing", Monitoring,   ("alert_routes",),                              "SABF", "EEWH",

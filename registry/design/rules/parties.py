@@ -208,7 +208,7 @@ def check_parties_one_team(scope: Scope[DesignRecord]) -> RuleResults:
     errors="system-unknown team-unknown environment-unknown",
 )
 def check_name_unknown(scope: Scope[Part]) -> MergedResults:
-    """Only systems in the catalog get tokens, only its teams have a lead who signs, and live settings are only served
+    """Only systems in the catalog get tokens, only its teams have a lead who signs, and settings only go live
     in its environments.
 
     Bad: order-servcie, chekout, prod. Good: order-service, checkout, production, as in the catalog.

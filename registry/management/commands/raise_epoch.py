@@ -17,7 +17,7 @@ from registry.support.errors import DomainError
 
 
 class Command(RegistryCommand):
-    help = "After a restore from backup: releases all in force again, in a higher epoch, and pauses redrives."
+    help = "After a restore from backup: releases all that is live again, in a higher epoch, and pauses redrives."
 
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("--by", required=True, help="the username of the approver who releases")

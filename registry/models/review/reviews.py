@@ -67,12 +67,12 @@ MEANINGS: dict[str, str] = {
     "and topics.",
     Role.SECURITY: "The protection of data and access is acceptable in these areas: overview, parties, topology, "
     "contracts, events and topics.",
-    Role.APPROVER: "I approve this design record as a whole; its settings may be served to running services.",
+    Role.APPROVER: "I approve this design record as a whole; its settings may go live in running services.",
 }
 EXTERNAL_LEAD_IN = "Another company runs the {side}. My team manages that relationship, and agrees with"
 ALONE_MEANING = (
     "I wrote this design record and approve it alone; no second person has reviewed it. "
-    "Its settings may be served to running services."
+    "Its settings may go live in running services."
 )
 
 ALL_FIVE: dict[str, Any] = {

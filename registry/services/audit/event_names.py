@@ -20,7 +20,7 @@ LABELS: dict[str, str] = {
     "revision.saved": "Draft saved",
     "revision.defaults_kept": "Defaults confirmed in draft",
     "revision.imported": "File imported into draft",
-    "revision.confirmed": "Version in force confirmed",
+    "revision.confirmed": "Approved version confirmed",
     "revision.restored": "Older version restored into draft",
     "revision.submitted": "Review opened",
     "revision.approved": "Version approved and released",

@@ -101,7 +101,7 @@ def _restore_into_new(
     draft = build_successor(integration, base, by=by)
     record = _copy_sections(base.record, version.record, event_data["sections"])
     if documents.hash_content(record) == base.content_hash:
-        raise Conflict(f"Version {base.version}, which is in force, is identical.", "Start a new draft.")
+        raise Conflict(f"The approved version {base.version} is identical.", "Start a new draft.")
     draft.store_identities(base.identities.follow(base.record, record), documents.hash_content(record))
     write(integration, draft, record, at=draft.created_at)
     note_contribution(draft, by=by, at=draft.created_at)

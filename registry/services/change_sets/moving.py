@@ -118,7 +118,7 @@ def move(
     if not seen_plans:
         raise Conflict(f"No record is selected that can be {action.label} in {environment.name}.")
     if not seen_plans.keys() <= moves.keys():
-        raise Conflict(f"Not all of these records can be {action.label} now.", "Check what is served, and try again.")
+        raise Conflict(f"Not all of these records can be {action.label} now.", "Check what is live, and try again.")
     arguments: dict[int, dict[str, Any]] = {}
     for key, digest in seen_plans.items():
         arguments[key] = {"reason": reason, "seen_plan": to_confirmed(digest)}

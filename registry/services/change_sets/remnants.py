@@ -26,7 +26,7 @@ class ServedEntry:
             return f"{describe_kept_values(self.repeated)} A rollback would also undo its later changes."
         if reading.describe_departure(self.entry):
             return "It was approved outside this set."
-        return "No earlier version was served there."
+        return "No earlier version was live there."
 
 
 def list_served_entries(entries: Iterable[ChangeSetEntry], environment: Environment | None = None) -> list[ServedEntry]:

@@ -38,7 +38,7 @@ def excuse(
     locks.lock_integration(integration.pk)
     feed, _ = FileFeed.objects.get_or_create(integration=integration, environment=environment, contract=contract)
     if contract not in [terms.contract for terms in load_terms(FileFeed.objects.filter(pk=feed.pk))]:
-        raise Conflict(f"{environment.name} no longer serves {contract}.", "Open the overview again.")
+        raise Conflict(f"{contract} is no longer live in {environment.name}.", "Open the overview again.")
     stored, is_new = feed.excuses.get_or_create(starts_at=starts_at, ends_at=ends_at, defaults={"reason": reason})
     if not is_new:
         raise Conflict("That is excused already.", "To give another reason, withdraw the excuse first.")

@@ -52,7 +52,7 @@ def report(
     contracts = _list_file_contracts(integration, environment, by)
     names = sorted({own.name or "" for own in contracts})
     if not names:
-        raise Conflict(f"{environment.name} serves no contract for files.", "Release a version that has one.")
+        raise Conflict(f"No contract for files is live in {environment.name}.", "Release a version that has one.")
     if not contract and len(names) == 1:
         [contract] = names
     if contract not in names:
@@ -100,7 +100,7 @@ def _list_file_contracts(integration: Integration, environment: Environment, by:
     periods = LivePeriod.objects.now().filter(integration=integration, environment=environment)
     own_periods = periods.filter(revision__indexed_parties__system_slug=by.slug).select_related("revision")
     if not own_periods:
-        raise NotAllowed("Only a party of the served version can report a file.", "Use a token of one of them.")
+        raise NotAllowed("Only a party of the live version can report a file.", "Use a token of one of them.")
     contracts = []
     for period in own_periods:
         contracts += [contract for contract in period.revision.record.contracts if contract.protocol == "file"]

@@ -67,7 +67,7 @@ def report(
     for slug in integrations:
         if slug not in served_slugs:
             fix = "Report only integrations whose settings this system reads."
-            validator.add_error(f"integrations.{slug[:100]}", "is not served to this system here", fix)
+            validator.add_error(f"integrations.{slug[:100]}", "is not live for this system here", fix)
     validator.raise_if_invalid()
     valid_report = Report(
         system.slug, environment.slug, instance, sdk, features, started_at, integrations, unserved or {}

@@ -85,7 +85,7 @@ def check_plan(plan: Plan, *, is_strict: bool = False, requires_results: bool = 
             _check_requirement(
                 "promotion",
                 lambda: obstacles.require_served_before(plan.state, revision, environment),
-                f"Version {revision.version} was served in {source.name}.",
+                f"Version {revision.version} was live in {source.name}.",
             ),
             _check_instances(integration, revision, source),
         ]
@@ -151,7 +151,7 @@ def _check_instances(integration: Integration, revision: Revision, source: Envir
     """Check that the instances in the previous environment accepted the version."""
     release = releases.get_in_force(integration, source)
     if release is None or release.revision_id != revision.pk:
-        return Check("instances", "not_checked", f"{source.name} does not serve {revision.version} now.")
+        return Check("instances", "not_checked", f"{revision.version} is not live in {source.name} now.")
     uptake = board.count_uptake([release]).get((integration.pk, source.pk), board.Uptake())
     others = sum(uptake.counts.get(state, 0) for state in ("refused", "differs", "behind"))
     if others:

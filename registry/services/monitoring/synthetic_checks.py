@@ -98,7 +98,7 @@ def start(
     locked_integration = locks.lock_integration(integration.pk)
     if locked_integration.in_force is None or locked_integration.state == Integration.State.RETIRED:
         raise Conflict(
-            f"{locked_integration.name} has no approved version in force.", "Checks follow the approved version."
+            f"{locked_integration.name} has no approved version, or is retired.", "Checks follow the approved version."
         )
     validator = Validator()
     path = path.strip()
@@ -219,7 +219,7 @@ def _describe_request(
 ) -> tuple[SyntheticRequest | None, str]:
     """Return the request to show, or why there is none."""
     if not checked_versions.hash_target(record, name, environment.slug):
-        return None, f"{environment.name} doesn't serve {name}."
+        return None, f"{name} isn't live in {environment.name}."
     # Show names instead of addresses, which not every reader may see.
     named_brokers = tuple((slug, f"broker:{slug}") for slug, _ in brokers)
     try:

@@ -113,7 +113,7 @@ def notify_end_is_near(integration: Integration, today: date) -> None:
         "integration.ending",
         f"{verb.capitalize()} on {integration.ends_on:%d %B}: {integration.name}",
         f"{integration.name} is deprecated, and {verb} on {integration.ends_on:%d %B %Y}. Stop using it. "
-        "Its settings are served until someone retires it.",
+        "Its settings stay live until someone retires it.",
         build_path("integration", integration.slug),
     )
 

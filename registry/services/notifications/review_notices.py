@@ -171,7 +171,7 @@ def _describe_reach(revision: Revision, held_environments: list[Environment]) ->
     if names := join_words(pending.order_by("environment").values_list("environment__name", flat=True)):
         sentences.append(f"An approver has to promote it to {names}.")
     if names := join_words(map(str, held_environments)):
-        sentences.append(f"Its settings are not served where they were rolled back: {names}.")
+        sentences.append(f"Its settings are not live where they were rolled back: {names}.")
     return " ".join(sentences)
 
 

@@ -60,7 +60,7 @@ def describe_consequences(base: Revision, record: DesignRecord, slug: str) -> Pr
     consequences = assess(base.record, record, matching=load_word_matching(slug, base.record, record))
     others = [consequence.describe() for consequence in consequences if consequence.verdict != "worse"]
     for name, sentences in repeated_writes.list_new_sentences(base.record, record).items():
-        others.append(f"{name}: Is a write safe to repeat? {sentences}")
+        others.append(f"{name}: Are writes idempotent? {sentences}")
     others += [f"{name}: {sentence}" for name, sentence in list_new_order_sentences(base.record, record).items()]
     if len(record.contracts) == 1:
         others = [sentence.removeprefix(f"{record.contracts[0].name}: ") for sentence in others]

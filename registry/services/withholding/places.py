@@ -141,7 +141,8 @@ def _select_newest_versions() -> QuerySet[models.Revision]:
 def _add_versions(occurrences: Occurrences, revisions: Iterable[models.Revision]) -> None:
     for revision in revisions:
         if revision.approved_at:
-            occurrences.obstacles.append(f"{_name_row(revision)} is in force. Have a corrected version approved first.")
+            fix = "Have a corrected one approved first."
+            occurrences.obstacles.append(f"{_name_row(revision)} is the approved version. {fix}")
         else:
             fix = "Withdraw its review if it has one, and remove the text there first."
             occurrences.obstacles.append(f"{_name_row(revision)} is still open. {fix}")

@@ -52,7 +52,7 @@ def test_release_is_promoted_from_another_environment(
     created = send(client_for(zoe), "releases/promote", {"environment": "later", "seen": 0})
     assert (created.status_code, created.json()["kind"], created.json()["number"]) == (201, "promoted", 1)
     again = send(client_for(zoe), "releases/promote", {"environment": "later"})
-    assert (again.status_code, again.json()["detail"]) == (409, "Later serves 1.1 already.")
+    assert (again.status_code, again.json()["detail"]) == (409, "1.1 is already live in Later.")
 
 
 def test_override_is_started_served_and_ended(

@@ -216,7 +216,7 @@ def test_environment_page_shows_current_releases(
     assert "1 Orders to payments 1.0" in history
     releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert "Orders to payments Live 1.0 1.1 is in force 3" in served
+    assert "Orders to payments Live 1.0 1.1 is approved 3" in served
     everywhere = text(by_ann.get(reverse("environments")))
     assert "Orders to payments 1.1 1.1 1.1 1.0, not 1.1" in everywhere
     catalogs.save_environment(slug="qa", name="QA", position=9, by=ada)

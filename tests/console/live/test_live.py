@@ -170,7 +170,7 @@ def test_rollback_requires_a_reason(second: Revision, zoe: Person, approved: Int
     assert "Roll back…" not in text(rolled_back), "there is no older version"
     stale = client.post(address, form_data | {"reason": "Too fast"})
     assert stale.status_code == 409
-    assert "Staging serves 1.0 already." in text(stale)
+    assert "1.0 is already live in Staging." in text(stale)
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 

@@ -137,7 +137,7 @@ def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     overview = text(sign_in(ann).get(f"/integrations/{integration.slug}/"))
     assert "Expected load: not stated. Usually 900 a minute" in overview
     corrections.delete(integration, by=ann)
-    assert "Not in force yet" not in text(sign_in(ann).get("/problems/?source=undesigned"))
+    assert "Not approved yet" not in text(sign_in(ann).get("/problems/?source=undesigned"))
 
 
 @pytest.mark.slow

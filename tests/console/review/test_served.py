@@ -148,7 +148,7 @@ def test_an_environment_that_awaits_promotion_shows_all_it_lacks(client, approve
     submit(start_draft(ann), ann)
     client.force_login(zoe)
     page = text(client.get(REVIEW))
-    assert "Production serves 1.0. It gets the new version only when someone promotes it." in page
+    assert "1.0 is live in Production. It gets the new version only when someone promotes it." in page
     assert "Connect timeout 500 ms 700 ms" in page
 
 

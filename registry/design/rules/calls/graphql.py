@@ -9,7 +9,7 @@ from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 
 CHOICE = "Retry queries, never mutations"
-CHOOSE = f"Choose “{CHOICE}” under “Safe to repeat”."
+CHOOSE = f"Choose “{CHOICE}” under “Idempotent”."
 
 
 def build_repair(contract: Contract, label: str = CHOICE) -> Repair:
@@ -30,7 +30,7 @@ def check_requests_read(scope: Scope[Contract]) -> MergedResults:
     Bad: the query search is marked as idempotent at /graphql, so a charge is sent three times. Good: “Retry queries,
     never mutations”.
 
-    Choose that under “Safe to repeat”. Settings are then found by the operation's name, and nothing else in the
+    Choose that under “Idempotent”. Settings are then found by the operation's name, and nothing else in the
     contract can make a mutation repeatable.
     """
     contract, policy = scope.part, scope.part.policy

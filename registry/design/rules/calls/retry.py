@@ -167,7 +167,7 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     with an Idempotency-Key that the provider remembers. Also good: not idempotent and no header, so that only reads are
     retried.
 
-    Name the header with the key, or say that writes are not safe to repeat. Retrying only on 429 is also safe, because
+    Name the header with the key, or say that writes are not idempotent. Retrying only on 429 is also safe, because
     such a call was refused before it was processed. If a field of the body identifies the request, the write is
     idempotent by its nature.
     """
@@ -188,7 +188,7 @@ def check_unsafe(scope: Scope[Retry]) -> MergedResults:
     ]
     if disputed:
         message = f"Generated files retry {join_words(disputed)} {count} without a key, but the SDKs send it once."
-        yield "retry-without-key", "max_retries", message, "Fill in “Safe to repeat” at the top of the contract."
+        yield "retry-without-key", "max_retries", message, "Fill in “Idempotent” at the top of the contract."
 
 
 def may_repeat_completed_call(retry: Retry) -> bool:

@@ -341,7 +341,7 @@ class _ContractReader:
             note = f"Only some writes take {header}, and the others can't all get a policy. None counts as idempotent."
             self.report.note_left_out(path, note, target)
             return contract
-        self.report.note_guessed(path, target, f"{header} makes a call safe to repeat.")
+        self.report.note_guessed(path, target, f"{header} makes a call idempotent.")
         if write_paths:
             note = f"Writes without {header} are never retried: {to_line(', '.join(write_paths))}."
             self.report.note_guessed(path, f"{self.at}.policy.operations", note)

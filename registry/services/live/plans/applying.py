@@ -43,8 +43,8 @@ def require_applicable(plan: Plan, *, seen_release: int | None = None, seen_plan
     number = plan.before.release_number
     if seen_release not in (None, number):
         raise Conflict(
-            f"{plan.environment.name} serves release {number} now; you saw {seen_release or 'none'}.",
-            "Check what is served now and try again.",
+            f"Release {number} is live in {plan.environment.name} now; you saw {seen_release or 'none'}.",
+            "Check what is live now and try again.",
         )
     if plan.objection:
         raise plan.objection

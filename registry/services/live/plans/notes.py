@@ -19,7 +19,11 @@ from registry.support.errors import Invalid
 from registry.support.page_paths import build_path
 
 MAX_NAMES = 10
-REMNANT_VERBS = {"served": "serves", "rollout": "rolls out", "schedule": "has a schedule for"}
+REMNANT_HEADLINES = {
+    "served": "{version} is still live in {environment}.",
+    "rollout": "{environment} still rolls out {version}.",
+    "schedule": "{environment} still has a schedule for {version}.",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +118,7 @@ def _name_schedule(schedule: ScheduledRelease) -> str:
 
 def describe_remnant(remnant: Remnant, slug: str) -> Note:
     holder, origin, environment = remnant.holder, remnant.origin, remnant.holder.environment
-    headline = f"{environment.name} still {REMNANT_VERBS[remnant.kind]} {remnant.revision.version}."
+    headline = REMNANT_HEADLINES[remnant.kind].format(environment=environment.name, version=remnant.revision.version)
     query = f"?environment={environment.slug}"
     next_step = f"Open {environment.name}", build_path("live", slug) + query
     if remnant.kind == "rollout" and holder.rollout:
@@ -201,7 +205,7 @@ def join_first_names(names: list[str], singular: str, plural: str = "") -> str:
 
 def _describe_approval(plan: Plan) -> Note:
     name, served = plan.environment.name, plan.before.revision
-    headline = f"{name} serves {served.version if served else 'nothing yet'}."
+    headline = f"{served.version} is live in {name}." if served else f"Nothing is live in {name} yet."
     if served and plan.undoes_own_rollback:
         verb = "promotes" if plan.environment.promoted_from_id else "publishes"
         detail = f"It gets this version only if an approver {verb} it, which undoes the rollback."

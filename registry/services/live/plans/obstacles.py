@@ -10,8 +10,8 @@ from registry.services.live.plans.state import Action, EnvironmentState, State, 
 from registry.support.errors import Conflict
 
 RELEASE_TO_ALL = "Release the version to all instances instead."
-ROLLOUT_HAS_ENDED = ("This rollout has ended.", "Check what is served now.")
-OVERRIDE_HAS_ENDED = ("This override has already ended.", "Check what is served now.")
+ROLLOUT_HAS_ENDED = ("This rollout has ended.", "Check what is live now.")
+OVERRIDE_HAS_ENDED = ("This override has already ended.", "Check what is live now.")
 
 
 class Obstacle(NamedTuple):
@@ -90,7 +90,7 @@ def _require_no_permanent_obstacle(state: State, current: EnvironmentState, sche
     if current.revision and current.revision.number > schedule.revision.number:
         raise Conflict(f"The newer version {current.revision.version} has gone live there in the meantime.")
     if current.revision == schedule.revision:
-        raise Conflict("It is served there already.")
+        raise Conflict("It is live there already.")
     watched = filter(None, (current, state.get_source(current.environment)))
     if undone := risks.list_undone_rollbacks(watched, schedule.revision, after=schedule.scheduled_at):
         raise Conflict(f"{undone[0]} in the meantime, and this release would bring its values back.")
@@ -138,7 +138,7 @@ def _require_fitting_version(state: State, step: Step, revision: Revision) -> No
 
 def _require_other_version(current: EnvironmentState, revision: Revision, fix: str) -> None:
     if current.revision == revision:
-        raise Conflict(f"{current.environment.name} serves {revision.version} already.", fix)
+        raise Conflict(f"{revision.version} is already live in {current.environment.name}.", fix)
 
 
 def _require_promotable(state: State, step: Step) -> None:
@@ -149,7 +149,7 @@ def _require_promotable(state: State, step: Step) -> None:
     if source.revision is None:
         raise Conflict(f"{state.integration.name} has no release in {name} yet.", "Release it there first.")
     if step.revision and step.revision != source.revision:
-        message = f"{name} serves {source.revision.version} now, and not {step.revision.version}."
+        message = f"{source.revision.version} is live in {name} now, and not {step.revision.version}."
         raise Conflict(message, "Check that version before you promote it.")
     _require_other_version(state.environments[step.environment.pk], source.revision, "There is nothing to promote.")
     require_releasable(state.integration, source.revision)
@@ -159,7 +159,7 @@ def _require_schedulable(current: EnvironmentState, revision: Revision) -> None:
     name = current.environment.name
     _require_other_version(current, revision, "There is nothing to schedule.")
     if current.revision and current.revision.number > revision.number:
-        raise Conflict(f"{name} serves the newer version {current.revision.version}.", "Roll back instead.")
+        raise Conflict(f"The newer version {current.revision.version} is live in {name}.", "Roll back instead.")
     if other := current.schedule:
         message = f"{other.revision.version} is scheduled for {name} at {other.due_at:%d %B %Y, %H:%M} UTC."
         raise Conflict(message, "Cancel that first.")
@@ -168,11 +168,11 @@ def _require_schedulable(current: EnvironmentState, revision: Revision) -> None:
 def _require_comparable(current: EnvironmentState, step: Step, revision: Revision) -> None:
     name = current.environment.name
     if current.revision is None:
-        raise Conflict(f"Nothing is served in {name} to compare with.", RELEASE_TO_ALL)
+        raise Conflict(f"Nothing is live in {name} to compare with.", RELEASE_TO_ALL)
     if current.rollout:
         raise Conflict(f"A rollout is running in {name}.", "Complete it or roll it back first.")
     if current.revision.content_hash == revision.content_hash:
-        raise Conflict(f"{name} serves these settings already.", "There is nothing to roll out.")
+        raise Conflict(f"These settings are already live in {name}.", "There is nothing to roll out.")
     if current.override:
         raise Conflict(f"An override is active in {name}.", "End it first.")
     # Every party of the previous version can read the release, and so the new version in it.

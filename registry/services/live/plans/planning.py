@@ -165,7 +165,7 @@ def _begin_override(plan: Plan, revision: Revision) -> None:
         try:
             plan.overlay = apply_override(revision.record, plan.environment.slug, patch)
         except InvalidRecord as error:
-            raise Invalid(error.problems, "These values cannot be served.") from None
+            raise Invalid(error.problems, "These values cannot go live.") from None
         patch = plan.overlay.patch
     override = Override(
         integration=plan.state.integration,

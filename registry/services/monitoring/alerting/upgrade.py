@@ -18,6 +18,6 @@ def describe_changed_alerts() -> Iterator[str]:
             changes = list_alert_changes(build_plan(subject), build_plan(served), environment.slug, can_page=can_page)
             if details := " ".join(changes):
                 yield (
-                    f"{subject.slug}: {environment.slug} gets the alerts of {served.version}, which it serves, "
+                    f"{subject.slug}: {environment.slug} gets the alerts of {served.version}, which is live there, "
                     f"instead of those of {subject.version}. {details}"
                 )

@@ -58,7 +58,7 @@ def _promises_checks(record: DesignRecord, environment: Environment) -> bool:
 
 def judge_check(check: SyntheticCheck, now: datetime) -> tuple[State, str]:
     if check.is_paused:
-        return State.NOT_KNOWN, "Paused, because the served version lacks this contract"
+        return State.NOT_KNOWN, "Paused, because the live version lacks this contract"
     if check.lacks_credentials:
         return State.NOT_KNOWN, check.detail.removesuffix(".")
     if not check.outcome:

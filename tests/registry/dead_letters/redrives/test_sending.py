@@ -345,7 +345,7 @@ def test_redrive_pauses_when_the_design_drops_its_topic(
     DeadLetterSource.objects.update(topic="somewhere.else")
     RedriveJob.objects.update(choices={"*": "somewhere.else"})
     job = drive(job)
-    reason = "The design in force in Production no longer names somewhere.else."
+    reason = "The design that is live in Production no longer names somewhere.else."
     assert (job.state, job.paused_because, stream.read_ids()) == ("paused", reason, [])
     with pytest.raises(Conflict, match="no longer names"):
         jobs.resume(job, by=ops_on_call)

@@ -120,11 +120,11 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {"contracts.0.name": "payments"},
-        ["neutral: payments: settings are served under a new name payments-api → payments"],
+        ["neutral: payments: the live settings get a new name payments-api → payments"],
     ),
     (
         {"contracts": []},
-        ["worse: Contracts: no longer served: payments-api"],
+        ["worse: Contracts: removed from the live settings: payments-api"],
     ),
     (
         {"topics.0.retention": "P3D", "topics.0.partitions": 24, "topics.0.consumer_groups": ["mail", "order-workers"]},

@@ -323,13 +323,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "retry-without-key",
                 "contracts[payments-api].policy.retry.max_retries",
                 "Generated files retry POST /payments up to 2 times without a key, but the SDKs send it once.",
-                "Fill in “Safe to repeat” at the top of the contract.",
+                "Fill in “Idempotent” at the top of the contract.",
             ),
             (
                 "retry-without-key",
                 "contracts[payments-api].policy.environments[staging].retry.max_retries",
                 "Generated files retry POST /payments once without a key, but the SDKs send it once.",
-                "Fill in “Safe to repeat” at the top of the contract.",
+                "Fill in “Idempotent” at the top of the contract.",
             ),
         ],
     ),
@@ -1107,7 +1107,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "contracts[payments-api].idempotent",
                 "The SDKs treat all queries and mutations alike. "
                 "A mutation is only safe to retry if the provider obeys Idempotency-Key.",
-                "Choose “Retry queries, never mutations” under “Safe to repeat”.",
+                "Choose “Retry queries, never mutations” under “Idempotent”.",
             )
         ],
     ),
@@ -1123,7 +1123,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "graphql-mutations-repeated",
                 "contracts[payments-api].idempotent",
                 "Mutations are retried too, so one can be carried out several times.",
-                "Choose “Retry queries, never mutations” under “Safe to repeat”.",
+                "Choose “Retry queries, never mutations” under “Idempotent”.",
             )
         ],
     ),

@@ -78,7 +78,7 @@ def test_restoring_identical_content_adds_no_event(second: Integration, ann: Per
 
 
 def test_version_in_force_cannot_be_restored(second: Integration, ann: Person) -> None:
-    with pytest.raises(Conflict, match=re.escape("1.1, which is in force, is identical")):
+    with pytest.raises(Conflict, match=re.escape("The approved version 1.1 is identical")):
         revisions.restore(second, get_version(second, "in-force"), by=ann)
     assert Revision.objects.filter(integration=second).count() == 2
 

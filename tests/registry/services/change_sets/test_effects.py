@@ -30,7 +30,7 @@ def roll_back_to_first(environment, by):
 def test_a_preview_says_what_else_an_outdated_environment_gets(staged, ann):
     Environment.objects.update(release_policy=Environment.ReleasePolicy.AT_ONCE, promoted_from=None)
     heading, *changes = preview_effects(ann)
-    assert heading == "Production serves 1.0. The approval releases this version there."
+    assert heading == "1.0 is live in Production. The approval releases this version there."
     assert any(change.endswith(f"→ {steps.NEW_URL}") for change in changes)
 
 

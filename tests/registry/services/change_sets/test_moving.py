@@ -14,7 +14,7 @@ from tests.registry.services.change_sets.samples import staged as staged
 def test_a_rollback_returns_to_the_version_before_the_set(staged, catalog):
     [move] = moving.list_moves(staged, Action.ROLL_BACK, catalog.environments["staging"])
     assert move.source.revision.version == "1.1"
-    assert [(note.headline, note.is_warning) for note in move.notes] == [("Local still serves 1.2.", False)]
+    assert [(note.headline, note.is_warning) for note in move.notes] == [("1.2 is still live in Local.", False)]
 
 
 def test_a_promotion_that_brings_other_changes_has_a_caution(staged, production):

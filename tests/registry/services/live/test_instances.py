@@ -174,7 +174,7 @@ def test_invalid_report_is_refused_by_field(report: Any, overrides: dict[str, An
 
 def test_only_parties_can_report(report: Any, catalog: Catalog, ada: Any) -> None:
     stranger = catalogs.save_system(slug="newsletter", name="Newsletter", by=ada)
-    with pytest.raises(Invalid, match="is not served to this system here"):
+    with pytest.raises(Invalid, match="is not live for this system here"):
         report(system=stranger)
     report(system=catalog.systems["payment-service"])
 

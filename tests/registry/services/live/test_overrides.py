@@ -129,7 +129,7 @@ def test_invalid_override_is_refused_without_a_release(
 
 
 def test_override_of_a_stale_release_is_refused(approved: Integration, production: Environment, oncall: Person) -> None:
-    with pytest.raises(Conflict, match="serves release 1 now; you saw 7"):
+    with pytest.raises(Conflict, match=r"Release 1 is live in \w+ now; you saw 7"):
         overrides.begin(approved, production, patch=PATCH, reason="x", by=oncall, seen=7)
 
 

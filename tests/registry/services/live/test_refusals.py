@@ -102,7 +102,7 @@ def test_a_release_that_the_user_has_not_seen_is_not_replaced(fleet, staging, re
     with refused(Conflict, "The plan has changed"):
         release(fleet, seen_plan="outdated")
     if release is not schedule:
-        with refused(Conflict, "serves release 3 now; you saw 2"):
+        with refused(Conflict, r"Release 3 is live in \w+ now; you saw 2"):
             release(fleet, seen_release=2)
 
 
@@ -128,7 +128,7 @@ def test_an_empty_environment_has_nothing_to_promote(fleet, sandbox, ada):
 
 def test_an_empty_environment_has_no_rollout(fleet, sandbox):
     fleet.environment = sandbox
-    with refused(Conflict, "Nothing is served in Sandbox"):
+    with refused(Conflict, "Nothing is live in Sandbox"):
         roll_out(fleet)
 
 
@@ -160,21 +160,21 @@ def test_the_rollout_of_a_retired_integration_can_only_go_back(fleet, ann):
 
 def test_what_is_served_is_not_scheduled(fleet):
     publish(fleet)
-    with refused(Conflict, r"serves 1\.1 already"):
+    with refused(Conflict, r"1\.1 is already live"):
         schedule(fleet)
 
 
 def test_an_older_version_is_refused_at_once_and_not_when_it_is_due(fleet):
     publish(fleet)
     fleet.new = fleet.old
-    with refused(Conflict, r"serves the newer version 1\.1"):
+    with refused(Conflict, r"The newer version 1\.1 is live"):
         schedule(fleet)
 
 
 def test_a_schedule_does_not_repeat_a_colleagues_release(fleet):
     scheduled = schedule(fleet)
     publish(fleet)
-    assert wait_for_refusal(scheduled) == "It is served there already."
+    assert wait_for_refusal(scheduled) == "It is live there already."
 
 
 def test_a_schedule_obeys_a_newer_order_of_environments(fleet, sandbox, ada):

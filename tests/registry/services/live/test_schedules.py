@@ -71,7 +71,7 @@ def test_promotion_serves_the_previous_environments_version(
     assert (release.number, release.revision, release.kind) == (2, second, "promoted")
     assert json.loads(bytes(release.body))["contracts"]["payments-api"]["endpoint"] == "https://payments.example.com/v1"
     assert Event.objects.get(kind="release.promoted").details["reason"] == "A quiet week in staging"
-    with pytest.raises(Conflict, match=r"serves 1\.1 already"):
+    with pytest.raises(Conflict, match=r"1\.1 is already live"):
         releases.promote(approved, place["production"], by=zoe)
     with pytest.raises(Conflict, match="does not use promotion"):
         releases.promote(approved, place["staging"], by=zoe)
@@ -104,7 +104,7 @@ def test_rolling_back_is_a_new_release_with_a_reason(
     first = Release.objects.get(environment=place["staging"], number=1)
     with pytest.raises(Invalid, match="reason"):
         releases.roll_back(first, by=zoe, reason="")
-    with pytest.raises(Conflict, match="serves release 2 now; you saw 1"):
+    with pytest.raises(Conflict, match=r"Release 2 is live in \w+ now; you saw 1"):
         releases.roll_back(first, by=zoe, reason="Too fast", seen_release=1)
     release = releases.roll_back(first, by=zoe, reason="Too fast", seen_release=2)
     assert (release.number, release.revision.version, release.kind, release.reason) == (
@@ -113,7 +113,7 @@ def test_rolling_back_is_a_new_release_with_a_reason(
         "rolled_back",
         "Too fast",
     )
-    with pytest.raises(Conflict, match=r"serves 1\.0 already"):
+    with pytest.raises(Conflict, match=r"1\.0 is already live"):
         releases.roll_back(first, by=zoe, reason="Again")
 
 

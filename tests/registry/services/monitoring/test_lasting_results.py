@@ -127,7 +127,7 @@ def test_the_page_shows_the_served_version_and_its_commands(pipeline, approved, 
     pipeline.approve(reword_paid)
     client, url = sign_in(ann), reverse("report-results", args=[approved.slug])
     page = text(client.get(url))
-    assert "Version 1.0, which Production serves" in page
+    assert "Version 1.0, which is live in Production" in page
     assert f"{PAID} Passed" in page
     assert f"--version 1.0 \\ --scenario '{FAILS}' --passed" in page
     page = text(client.get(url, {"environment": "staging"}))

@@ -108,7 +108,7 @@ def test_command_lists_signers_and_meanings(signed: Review) -> None:
     output = run_verify(signed.content_hash)
     assert "orders-to-payments 1.0, round 1: Approved" in output
     assert "Approver: Zoe Zimmer" in output
-    assert "its settings may be served to running services" in output
+    assert "its settings may go live in running services" in output
     assert "Release 1 in production, in force" in output
     assert output.endswith("Unchanged since it was signed.\n")
     assert run_verify("--all") == "1 version, all unchanged since they were signed.\n"
