@@ -164,10 +164,10 @@ def _iter_releases(integration: Integration, releases: ReleaseQuerySet) -> Itera
         "environment": OuterRef("environment"),
         "ended_at": OuterRef("released_at"),
     }
-    misfits = Override.objects.filter(**ended_with_it, ended_by=None).exclude(end_note="")
+    ended_overrides = Override.objects.filter(**ended_with_it, ended_by=None).exclude(end_note="")
     replaced = Rollout.objects.filter(**ended_with_it, state=Rollout.State.REPLACED)
     releases = releases.annotate(
-        ended_override=Subquery(misfits.values("pk")[:1]), ended_rollout=Subquery(replaced.values("pk")[:1])
+        ended_override=Subquery(ended_overrides.values("pk")[:1]), ended_rollout=Subquery(replaced.values("pk")[:1])
     )
     ordered = releases.order_by("-released_at", "environment__position", "-id")
     for (at, revision, *_), together in groupby(ordered, key=_identify_action):

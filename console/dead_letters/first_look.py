@@ -147,14 +147,14 @@ def look(request: PageRequest, source: int) -> HttpResponse:
     status: int = HTTPStatus.OK
     if request.method == "POST":
         try:
-            glimpses = first_look.look(letter_source, by=by)
+            samples = first_look.look(letter_source, by=by)
         except Conflict as error:
             context["problems"], status = list_problems(error), get_status(error)
         else:
-            origins = sorted({glimpse.failure.origin for glimpse in glimpses})
-            context |= {"has_looked": True, "glimpses": glimpses, "origins": origins}
+            origins = sorted({sample.failure.origin for sample in samples})
+            context |= {"has_looked": True, "samples": samples, "origins": origins}
             context["mask_warning"] = mask_warnings.describe_names(
-                first_look.list_unmatched_masks(glimpses), "these messages"
+                first_look.list_unmatched_masks(samples), "these messages"
             )
     return render(request, "console/dead_letters/sources/look.html", context, status=status)
 

@@ -55,29 +55,29 @@ def fit_override(
     """
     contracts = {contract.name: contract for contract in record.contracts}
     overlay: OverriddenRecord | None = None
-    misfits: dict[str, str] = {}
+    conflicts: dict[str, str] = {}
     for_queries = {contract.name for contract in made_for.contracts if contract.reads_graphql} if made_for else set()
     for name, parts in sorted(patch["contracts"].items()):
         if name not in contracts:
-            misfits[name] = f"There is no contract {name}."
+            conflicts[name] = f"There is no contract {name}."
             continue
         own_policies = {policy.operation for policy in contracts[name].policy.operations}
         if lost := sorted(parts.get("operations", {}).keys() - own_policies):
-            misfits[name] = " ".join(f"{name} no longer has settings for the operation {key}." for key in lost)
+            conflicts[name] = " ".join(f"{name} no longer has settings for the operation {key}." for key in lost)
         for candidate in _iter_candidates(contracts[name], parts):
             fitting = overlay.patch["contracts"] if overlay else {}
             try:
                 applied = apply_checked_patch(record, environment, {"contracts": fitting | {name: candidate}})
                 if name in for_queries and _retries_mutations(applied.record, environment, name, candidate):
-                    misfits[name] = f"Its retries were for the queries of {name}, and would now repeat mutations."
+                    conflicts[name] = f"Its retries were for the queries of {name}, and would now repeat mutations."
                     continue
                 overlay = applied
                 break
             except InvalidRecord as error:
                 problem = error.problems[0]
                 subject = "" if problem.message[0].isupper() or problem.message[0].isdigit() else f"{problem.path} "
-                misfits.setdefault(name, f"{subject}{problem.message}.")
-    return overlay if overlay and has_effect(overlay, record, environment) else None, misfits
+                conflicts.setdefault(name, f"{subject}{problem.message}.")
+    return overlay if overlay and has_effect(overlay, record, environment) else None, conflicts
 
 
 def _retries_mutations(record: DesignRecord, environment: str, name: str, parts: dict[str, Any]) -> bool:

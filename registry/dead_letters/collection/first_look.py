@@ -27,7 +27,7 @@ Mode = DeadLetterSource.Mode
 
 
 @dataclass(frozen=True, slots=True)
-class Glimpse:
+class SampleMessage:
     """A message that was put back, without its masked values."""
 
     content: MaskedPayload
@@ -75,7 +75,7 @@ def can_look(source: DeadLetterSource) -> bool:
     return not source.reads and Mode.CONSUME in list_modes(source)
 
 
-def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
+def look(source: DeadLetterSource, *, by: Person) -> list[SampleMessage]:
     """Return the first messages of a queue, and put them back. They aren't stored. The look is logged first.
 
     It is refused if the broker might drop or move a message because of it.
@@ -101,9 +101,9 @@ def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
     return [_mask(source, message, schemas) for message in messages]
 
 
-def list_unmatched_masks(glimpses: list[Glimpse]) -> list[str]:
-    names = glimpses[0].unmatched_masks if glimpses else []
-    return [name for name in names if all(name in glimpse.unmatched_masks for glimpse in glimpses)]
+def list_unmatched_masks(samples: list[SampleMessage]) -> list[str]:
+    names = samples[0].unmatched_masks if samples else []
+    return [name for name in names if all(name in sample.unmatched_masks for sample in samples)]
 
 
 @transaction.atomic
@@ -118,7 +118,9 @@ def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
     return source
 
 
-def _mask(source: DeadLetterSource, message: BrokerMessage, schemas: SourceSchemas) -> Glimpse:
+def _mask(source: DeadLetterSource, message: BrokerMessage, schemas: SourceSchemas) -> SampleMessage:
     payload = schemas.decode(PlainPayload(message.body, message.headers, message.key))
     content = conventions.mask_with_failure(source, payload)
-    return Glimpse(content, content.failure, message.delivered, mask_check.list_unmatched(source.masked, [payload]))
+    return SampleMessage(
+        content, content.failure, message.delivered, mask_check.list_unmatched(source.masked, [payload])
+    )

@@ -14,7 +14,7 @@ from ..record.findings import InvalidRecord
 from ..row_order import does_order_matter, merge_order
 from . import merging
 from .apis import ApiTraits, find_operation_step, identify_route, index_contracts
-from .edits import ASKED, Edit, Misfit, apply_edits
+from .edits import ASKED, DoesNotFit, Edit, apply_edits
 
 _OF_ANY_API = re.compile(r"policy(?!.*provider_)|errors|fallback|criticality|classification|rto|rpo|expected_")
 """The fields of a contract that say nothing about its provider."""
@@ -42,7 +42,7 @@ def copy_change(before: DesignRecord, after: DesignRecord, target: DesignRecord)
     changes = compare(before, after)
     for change in changes:
         if change.section == "attachments":
-            raise Misfit("Attachments are not copied to other records.")
+            raise DoesNotFit("Attachments are not copied to other records.")
         if change.kind == "moved":
             continue
         if path := _translate(change, before, target):
@@ -50,7 +50,7 @@ def copy_change(before: DesignRecord, after: DesignRecord, target: DesignRecord)
     for change in _list_order_changes(changes):
         _add_order(copy, change, before, after, target)
     if not copy.edits:
-        raise Misfit("It doesn't use what changes.")
+        raise DoesNotFit("It doesn't use what changes.")
     return copy
 
 
@@ -67,7 +67,7 @@ def _add_edit(copy: Copy, change: Change, edit: Edit, target: DesignRecord) -> N
         except merging.Unclear as unclear:
             reason = f"The change of {place} isn't clear here: {unclear}."
             if not (edit.is_list and Edit(edit.path, own).is_typable):
-                raise Misfit(reason) from None
+                raise DoesNotFit(reason) from None
             edit.value = ASKED
             copy.questions[edit.path] = reason
     copy.edits.append(edit)
@@ -184,12 +184,12 @@ def _translate(change: Change, before: DesignRecord, target: DesignRecord) -> st
             rows, _resolve_rows(before, source_path.removesuffix(step))
         ):
             if not (pairs := match_full_keys(rows, [source])):
-                raise Misfit(f"It has no error {source.full_key}.")
+                raise DoesNotFit(f"It has no error {source.full_key}.")
             path += pointers.list_item_steps(rows)[pairs[0]]
         elif not step.startswith("[#") and (step in pointers.list_item_steps(rows) or source.KEY == "environment"):
             path += step
         else:
-            raise Misfit(f"It has no {labels.format_path(path + step)}.")
+            raise DoesNotFit(f"It has no {labels.format_path(path + step)}.")
     return path
 
 
@@ -203,7 +203,7 @@ def _place_new_row(change: Change, path: str, step: str, target: DesignRecord) -
     if step in pointers.list_item_steps(rows) and not path.endswith(".base_urls"):
         own_row = pointers.resolve(target, path + step)
         if own_row != type(own_row).model_validate(change.after):
-            raise Misfit(f"It has its own {labels.format_path(path + step)}.")
+            raise DoesNotFit(f"It has its own {labels.format_path(path + step)}.")
     return path + step
 
 
@@ -219,7 +219,7 @@ def _find_contract(source: Contract, target: DesignRecord, field_path: str) -> s
     if not contracts and _OF_ANY_API.match(field_path):
         contracts = index_contracts(target)
     if not contracts:
-        raise Misfit("It doesn't use this API.")
+        raise DoesNotFit("It doesn't use this API.")
     if len(contracts) > 1:
-        raise Misfit("It has several contracts that the change could mean.")
+        raise DoesNotFit("It has several contracts that the change could mean.")
     return next(iter(contracts))

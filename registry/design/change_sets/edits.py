@@ -19,7 +19,7 @@ NO_ITEMS = "(none)"
 _YES_OR_NO = {"yes": True, "true": True, "no": False, "false": False}
 
 
-class Misfit(Exception):
+class DoesNotFit(Exception):
     """A change doesn't fit a record. The message says why."""
 
 
@@ -71,7 +71,7 @@ class Edit:
 def apply_edits(record: DesignRecord, edits: Sequence[Edit], *, fills_in: bool = False) -> DesignRecord:
     """Return the record with the edits, and with what follows from them in the editor. Pointers use the old names.
 
-    Raises Misfit or InvalidRecord.
+    Raises DoesNotFit or InvalidRecord.
     """
     document = documents.dump(record)
     places = [_locate(record, document, edit) for edit in edits if not edit.is_order]
@@ -91,7 +91,7 @@ def apply_edits(record: DesignRecord, edits: Sequence[Edit], *, fills_in: bool =
 
 def _locate(record: DesignRecord, document: dict[str, Any], edit: Edit) -> tuple[Any, int | str, Any]:
     """Return the dict or list that an edit writes to, its key there, and the value."""
-    misfit = Misfit(f"It has no {labels.format_path(edit.path)}.")
+    missing_path = DoesNotFit(f"It has no {labels.format_path(edit.path)}.")
     steps = pointers.split(edit.path)
     stored: Any = record
     container: Any = document
@@ -104,7 +104,7 @@ def _locate(record: DesignRecord, document: dict[str, Any], edit: Edit) -> tuple
                 return container, step, _convert(edit.value, field.examples or [None])
             part_type = documents.get_part_type(field.annotation)
             if part_type is None:
-                raise misfit
+                raise missing_path
             stored = getattr(stored, step)
             if stored is None:
                 stored = part_type()
@@ -121,13 +121,13 @@ def _locate(record: DesignRecord, document: dict[str, Any], edit: Edit) -> tuple
                 index = _provide_environment(container, step[1:-1])
                 stored = part_type()
             else:
-                raise misfit
+                raise missing_path
             if is_last:
                 return container, index, edit.value
             container = container[index]
         else:
             break
-    raise misfit
+    raise missing_path
 
 
 def _provide_environment(rows: list[Any], environment: str) -> int:

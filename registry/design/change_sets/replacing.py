@@ -9,7 +9,7 @@ from ..record.system_names import SystemNames
 from ..writing.copies import list_addresses, list_groups
 from ..writing.renames import rename_systems
 from .copying import Copy
-from .edits import ASKED, Edit, Misfit, apply_edits
+from .edits import ASKED, DoesNotFit, Edit, apply_edits
 
 
 def replace_system(
@@ -38,7 +38,7 @@ def _replace_party(record: DesignRecord, old_slug: str, party: Mapping[str, str]
     if old_slug not in parties:
         return []
     if party["system"] in parties:
-        raise Misfit(f"It names {party['system']} already.")
+        raise DoesNotFit(f"It names {party['system']} already.")
     edits = [Edit(f"parties[{old_slug}].{name}", text or None) for name, text in sorted(party.items())]
     if parties[old_slug].company:
         edits.append(Edit(f"parties[{old_slug}].company", None))

@@ -57,8 +57,8 @@ def _compare_records(old: RecordLayout, new: RecordLayout) -> Iterator[Differenc
                 yield Difference(verdict, new.name, f"{field.name} {what}", field, successor, cell)
         else:
             yield Difference("breaking", new.name, f"{field.name} was removed or renamed", field)
-    old_overlaps = {misfit.positions for misfit in old.iter_misfits() if misfit.overlapped}
-    for positions, field, overlapped in new.iter_misfits():
+    old_overlaps = {problem.positions for problem in old.iter_position_problems() if problem.overlapped}
+    for positions, field, overlapped in new.iter_position_problems():
         if overlapped and positions not in old_overlaps:
             yield Difference("breaking", new.name, f"{field.name} now overlaps {overlapped.name}", new=field)
     if old.length != new.length:

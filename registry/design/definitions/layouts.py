@@ -25,7 +25,7 @@ class Field(NamedTuple):
         return self.column.name or f"Row {self.row + 1}"
 
 
-class Misfit(NamedTuple):
+class PositionProblem(NamedTuple):
     """The gap before a field, or the positions that it shares with another one."""
 
     positions: range
@@ -45,14 +45,14 @@ class RecordLayout:
     def length(self) -> int:
         return max(field.column.positions[-1] for field in self.fields)
 
-    def iter_misfits(self) -> Iterator[Misfit]:
+    def iter_position_problems(self) -> Iterator[PositionProblem]:
         next_free, rightmost = 1, None
         for field in self.fields:
             positions = field.column.positions
             if positions.start > next_free:
-                yield Misfit(range(next_free, positions.start), field)
+                yield PositionProblem(range(next_free, positions.start), field)
             elif positions.start < next_free:
-                yield Misfit(range(positions.start, min(next_free, positions.stop)), field, rightmost)
+                yield PositionProblem(range(positions.start, min(next_free, positions.stop)), field, rightmost)
             if positions.stop > next_free:
                 next_free, rightmost = positions.stop, field
 

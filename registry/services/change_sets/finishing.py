@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from registry.access import permissions
-from registry.design.change_sets.edits import ASKED, Misfit, apply_edits
+from registry.design.change_sets.edits import ASKED, DoesNotFit, apply_edits
 from registry.design.change_sets.stored import Recipe
 from registry.design.record.findings import InvalidRecord
 from registry.models import ChangeSet, ChangeSetEntry, Person, Revision
@@ -58,7 +58,7 @@ def _has_change(recipe: Recipe, revision: Revision) -> bool:
     try:
         edits = recipes.build_edits(recipe, revision).edits
         return all(edit.value != ASKED for edit in edits) and apply_edits(revision.record, edits) == revision.record
-    except (Misfit, InvalidRecord):
+    except (DoesNotFit, InvalidRecord):
         return False
 
 

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from registry.design.change_sets import copying
 from registry.design.change_sets.apis import ApiTraits, find_operation_step, index_contracts
-from registry.design.change_sets.edits import ASKED, Edit, Misfit
+from registry.design.change_sets.edits import ASKED, DoesNotFit, Edit
 from registry.design.change_sets.replacing import replace_system
 from registry.design.change_sets.stored import Recipe
 from registry.design.record import documents, pointers
@@ -18,7 +18,7 @@ EVERY_CONTRACT = "contracts[*]"
 
 
 def build_edits(recipe: Recipe, revision: Revision) -> copying.Copy:
-    """`revision` is in force, or a draft that has the change already. Raises Misfit."""
+    """`revision` is in force, or a draft that has the change already. Raises DoesNotFit."""
     if revision.state == Revision.State.DRAFT:
         assert revision.integration.in_force is not None
         return copying.Copy(copying.list_own_edits(revision.integration.in_force.record, revision.record))
@@ -44,7 +44,7 @@ def _set_values(recipe: Recipe, revision: Revision) -> list[Edit]:
             if recipe["provider"] in ("", contract.provider):
                 edits.append(Edit(contract_path + path.removeprefix(EVERY_CONTRACT), value))
     if not edits:
-        raise Misfit("It has no such contract.")
+        raise DoesNotFit("It has no such contract.")
     return edits
 
 
@@ -59,7 +59,7 @@ def _change_api(recipe: Recipe, revision: Revision) -> list[Edit]:
             path += f".operations{step}"
         edits += [Edit(f"{path}.{field}", value) for field, value in recipe["values"]]
     if not edits:
-        raise Misfit("Its approved version no longer uses this.")
+        raise DoesNotFit("Its approved version no longer uses this.")
     return edits
 
 
@@ -72,7 +72,7 @@ def _add_environment(recipe: Recipe, revision: Revision) -> list[Edit]:
             api = " ".join([traits.provider, *sorted(traits.urls or traits.names)])
             edits.append(Edit(f"{path}.base_urls[{environment}].url", ASKED, api, traits.provider))
     if not edits:
-        raise Misfit("It needs no further URL.")
+        raise DoesNotFit("It needs no further URL.")
     return edits
 
 
@@ -82,14 +82,14 @@ def _fix_finding(recipe: Recipe, revision: Revision) -> list[Edit]:
         if finding.code == recipe["code"]:
             paths += [finding.path, *finding.further_paths]
     if not paths:
-        raise Misfit("It no longer has this finding.")
+        raise DoesNotFit("It no longer has this finding.")
     for path in paths:
         try:
             content = pointers.resolve(revision.record, path)
         except KeyError:
             continue
         if isinstance(content, Part | tuple):
-            raise Misfit("The finding is not about one value. Fix one record, and apply that change to the others.")
+            raise DoesNotFit("The finding is not about one value. Fix one record, and apply that change to the others.")
     return [Edit(path, ASKED) for path in dict.fromkeys(paths)]
 
 

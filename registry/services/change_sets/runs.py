@@ -13,7 +13,7 @@ from django.db import InterfaceError, OperationalError, transaction
 from django.utils import timezone
 
 from registry.access import scoping
-from registry.design.change_sets.edits import Misfit
+from registry.design.change_sets.edits import DoesNotFit
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep, Person
 from registry.services.background import queues
 from registry.services.change_sets import steps
@@ -131,8 +131,8 @@ def _attempt(run: ChangeSetRun, step: ChangeSetStep) -> str:
             _STEPS[run.action](step.entry, by=run.by, **arguments)
     except signing.BadSignature:
         return "The request has expired. Send it again."
-    except Misfit as misfit:
-        return str(misfit)
+    except DoesNotFit as error:
+        return str(error)
     except Invalid as error:
         return " ".join(f"{problem.path}: {problem.message}" for problem in error.problems)
     except DomainError as error:

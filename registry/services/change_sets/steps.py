@@ -5,7 +5,7 @@ from dataclasses import asdict
 from typing import Any
 
 from registry.access import permissions
-from registry.design.change_sets.edits import ASKED, Edit, Misfit, apply_edits
+from registry.design.change_sets.edits import ASKED, DoesNotFit, Edit, apply_edits
 from registry.design.change_sets.stored import Preview, Recipe, ShownWarning
 from registry.design.change_sets.summaries import summarize
 from registry.design.record import DesignRecord, documents, labels, pointers
@@ -31,8 +31,8 @@ def preview(entry: ChangeSetEntry, *, by: Person) -> None:
         _provide_edits(entry, revision)
         entry.preview["old_values"] = [_read_old_value(revision, edit["path"]) for edit in entry.edits]
         _check(entry, revision, _build_record(entry, revision), by)
-    except Misfit as misfit:
-        entry.obstacle = str(misfit)
+    except DoesNotFit as error:
+        entry.obstacle = str(error)
     entry.save()
 
 
@@ -69,20 +69,20 @@ def _require_free(entry: ChangeSetEntry, integration: Integration, by: Person) -
     recipe = entry.change_set.recipe
     # Someone who is no architect only prepares the set for one.
     if permissions.may_edit(by) and not permissions.may_edit(by, integration):
-        raise Misfit("You may not edit it.")
+        raise DoesNotFit("You may not edit it.")
     if integration.state == Integration.State.RETIRED:
-        raise Misfit("It is retired.")
+        raise DoesNotFit("It is retired.")
     if revision.state == Revision.State.IN_REVIEW:
-        raise Misfit(f"Version {revision.version} is in review.")
+        raise DoesNotFit(f"Version {revision.version} is in review.")
     if revision.state != Revision.State.DRAFT or _is_known_draft(recipe, revision):
         return revision
     if "continues" in recipe and _is_changed_only_by(revision, entry.change_set.created_by_id):
         return revision
     if revision.pk != recipe.get("draft"):
-        raise Misfit(f"It has a draft by {revision.created_by.name}.")
+        raise DoesNotFit(f"It has a draft by {revision.created_by.name}.")
     others = revision.contributions.exclude(person=entry.change_set.created_by_id)
     if revision.etag != recipe["etag"] or others.exists():
-        raise Misfit("Its draft was edited after this set was started.")
+        raise DoesNotFit("Its draft was edited after this set was started.")
     return revision
 
 
@@ -101,14 +101,14 @@ def _build_record(entry: ChangeSetEntry, revision: Revision) -> DesignRecord:
         if edit.value != ASKED:
             continue
         if reason := entry.preview.get("questions", {}).get(edit.path):
-            raise Misfit(f"{reason} Enter the new list yourself.")
-        raise Misfit("It needs a new value.")
+            raise DoesNotFit(f"{reason} Enter the new list yourself.")
+        raise DoesNotFit("It needs a new value.")
     try:
         fills_in = entry.change_set.recipe.get("fills_in", True)
         return documents.end_answers(apply_edits(revision.record, edits, fills_in=fills_in))
     except InvalidRecord as error:
         problem = error.problems[0]
-        raise Misfit(f"{labels.format_path(problem.path)} {problem.message}. {problem.fix}") from None
+        raise DoesNotFit(f"{labels.format_path(problem.path)} {problem.message}. {problem.fix}") from None
 
 
 def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: Person) -> None:
@@ -117,15 +117,15 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
     assert base is not None
     if record == base.record:
         entry.preview["is_done"] = True
-        raise Misfit("It has these values already.")
+        raise DoesNotFit("It has these values already.")
     matching = load_word_matching(integration.slug, base.record, record)
     summary = summarize(base.record, record, verdicts.judge_draft(base, revision, record), matching)
     if summary.has_files:
-        raise Misfit("Its attachments or API descriptions change. Submit it on its own.")
+        raise DoesNotFit("Its attachments or API descriptions change. Submit it on its own.")
     entry.summary = asdict(summary)
     findings = revisions.check_record(revision, record)
     if errors := [f"{finding.message} {finding.fix}" for finding in findings if finding.severity == Severity.ERROR]:
-        raise Misfit(" ".join(errors))
+        raise DoesNotFit(" ".join(errors))
     review = Review(
         integration=integration,
         document=documents.dump(record),

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.design.change_sets.copying import copy_change
-from registry.design.change_sets.edits import Misfit, apply_edits
+from registry.design.change_sets.edits import DoesNotFit, apply_edits
 from registry.design.change_sets.summaries import Line, Summary, find_largest_group, summarize
 from registry.design.diff import Verdict, judge_records
 from registry.design.record import DesignRecord, addresses, documents
@@ -46,7 +46,7 @@ def test_a_timeout_fits_another_provider_but_a_url_does_not():
     other = addresses.replace(before, "contracts.0.provider", "bank")
     slower = addresses.replace(before, "contracts.0.policy.timeouts.total_ms", 12_000)
     assert apply_edits(other, copy_change(before, slower, other).edits).contracts[0].policy.timeouts.total_ms == 12_000
-    with pytest.raises(Misfit):
+    with pytest.raises(DoesNotFit):
         copy_change(before, addresses.replace(before, "contracts.0.base_urls.0.url", "https://new"), other)
 
 

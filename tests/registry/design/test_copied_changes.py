@@ -8,7 +8,7 @@ from copy import deepcopy
 import pytest
 
 from registry.design.change_sets.copying import copy_change
-from registry.design.change_sets.edits import Misfit, apply_edits
+from registry.design.change_sets.edits import DoesNotFit, apply_edits
 from registry.design.record import documents
 
 AUTHOR = {
@@ -102,7 +102,7 @@ def test_a_copy_equals_the_edit_by_hand():
         expected, target = edit_by_hand(own, edits), build_record(own)
         try:
             copy = copy_change(build_record(AUTHOR), build_record(edit_by_hand(AUTHOR, edits)), target)
-        except Misfit:
+        except DoesNotFit:
             copy = None
         if copy is None or copy.questions:
             assert any(own[name] != AUTHOR[name] for name, _ in edits)
@@ -129,7 +129,7 @@ def test_a_copy_equals_the_edit_by_hand():
 )
 def test_an_unclear_change_names_its_reason(name, texts, reason):
     records = (documents.parse({"events": [{"name": "paid", name: text}]}) for text in texts)
-    with pytest.raises(Misfit, match=reason):
+    with pytest.raises(DoesNotFit, match=reason):
         copy_change(*records)
 
 
@@ -137,7 +137,7 @@ def test_a_location_that_is_no_url_is_left_out():
     contract = {"name": "files", "protocol": "file", "provider": "bank"}
     locations = ("sftp://old/in", "sftp://new/in", "the shared drive")
     records = (documents.parse({"contracts": [contract | {"definition": {"location": text}}]}) for text in locations)
-    with pytest.raises(Misfit, match="another form"):
+    with pytest.raises(DoesNotFit, match="another form"):
         copy_change(*records)
 
 

@@ -7,7 +7,7 @@ from itertools import combinations
 import pytest
 
 from registry.design.change_sets.copying import copy_change
-from registry.design.change_sets.edits import Misfit, apply_edits
+from registry.design.change_sets.edits import DoesNotFit, apply_edits
 from registry.design.merge import merge
 from registry.design.record import documents
 
@@ -66,7 +66,7 @@ def test_no_order_that_a_side_decided_is_lost_without_a_question(build, combine)
         mine, theirs = edit_names(rng, "MN"), edit_names(rng, "TU")
         try:
             record, is_asked = combine(build(BASE), build(mine), build(theirs))
-        except Misfit:
+        except DoesNotFit:
             assert mine == BASE or set(BASE) - set(theirs), (mine, theirs)
             continue
         names = read_names(record)

@@ -39,7 +39,7 @@ def check_layout(scope: Scope[Definition]) -> MergedResults:
         yield "layout-incomplete", f"{unplaced[0]}.start", message, "State both, so that changes can be compared."
     unmarked = []
     for record in layouts.list_records(columns):
-        for positions, field, overlapped in record.iter_misfits():
+        for positions, field, overlapped in record.iter_position_problems():
             path, place = f"{paths[field.row]}.start", layouts.format_positions(positions)
             if overlapped:
                 message = f"{field.name} overlaps {overlapped.name} at {place}."

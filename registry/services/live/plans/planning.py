@@ -133,18 +133,18 @@ def _fit_override(plan: Plan, revision: Revision) -> None:
     assert plan.before.revision is not None
     patch = follow_operations(plan.before.revision.record, revision.record, patch)
     plan.after = replace(plan.after, patch=patch)
-    plan.overlay, misfits = fit_override(
+    plan.overlay, conflicts = fit_override(
         revision.record, plan.environment.slug, patch, made_for=plan.before.revision.record
     )
     name = "this version" if revision.approved_at is None else revision.version
     reason = f"Its values are part of {name}."
-    if misfits:
-        reason = f"It does not fit {name}. {' '.join(dict.fromkeys(misfits.values()))}"
+    if conflicts:
+        reason = f"It does not fit {name}. {' '.join(dict.fromkeys(conflicts.values()))}"
     if plan.overlay is None:
         plan.endings.append(Ending(override, reason))
         plan.after = replace(plan.after, override=None, patch=None)
-    elif misfits:
-        plan.endings.append(Ending(override, reason, tuple(misfits)))
+    elif conflicts:
+        plan.endings.append(Ending(override, reason, tuple(conflicts)))
         plan.after = replace(plan.after, patch=plan.overlay.patch)
 
 

@@ -100,10 +100,10 @@ def list_reverted_overrides(current: EnvironmentState, revision: Revision) -> li
         return []
     reverted = []
     for override in current.absorbed_overrides:
-        old_overlay, old_misfits = fit_override(current.revision.record, current.environment.slug, override.patch)
-        new_overlay, new_misfits = fit_override(revision.record, current.environment.slug, override.patch)
-        was_in_force = old_overlay is None and old_misfits.keys() < override.patch["contracts"].keys()
-        if was_in_force and (new_overlay or new_misfits.keys() - old_misfits.keys()):
+        old_overlay, old_conflicts = fit_override(current.revision.record, current.environment.slug, override.patch)
+        new_overlay, new_conflicts = fit_override(revision.record, current.environment.slug, override.patch)
+        was_in_force = old_overlay is None and old_conflicts.keys() < override.patch["contracts"].keys()
+        if was_in_force and (new_overlay or new_conflicts.keys() - old_conflicts.keys()):
             reverted.append(override)
     return reverted
 

@@ -20,7 +20,7 @@ from registry.services.server_readings import Servers, explain_unread, load_serv
 
 
 @dataclass(frozen=True, slots=True)
-class Sign:
+class Checkpoint:
     """One part of the set-up, and whether the registry has seen it work."""
 
     is_seen: bool
@@ -31,8 +31,8 @@ def find_production() -> Environment | None:
     return min(Environment.objects.all(), key=lambda environment: environment.distance, default=None)
 
 
-def check_steps(servers: Servers) -> dict[str, list[Sign]]:
-    """Return the signs of each step of the set-up."""
+def check_steps(servers: Servers) -> dict[str, list[Checkpoint]]:
+    """Return the checkpoints of each step of the set-up."""
     now, prometheus = timezone.now(), servers.prometheus
     doubts = {
         "Prometheus": explain_unread("Prometheus", prometheus, now),
@@ -49,25 +49,25 @@ def check_steps(servers: Servers) -> dict[str, list[Sign]]:
     if alertmanager and not _may_route_to_registry(alertmanager):
         is_reporting = False
     steps = {
-        "connect": [Sign(not doubt, doubt or f"{name} answers") for name, doubt in doubts.items()],
+        "connect": [Checkpoint(not doubt, doubt or f"{name} answers") for name, doubt in doubts.items()],
         "configure": [
-            Sign(bool(reading and reading.scrapes_registry), "Prometheus scrapes the registry"),
-            Sign(bool(sends_alerts), "Prometheus sends to Alertmanager"),
+            Checkpoint(bool(reading and reading.scrapes_registry), "Prometheus scrapes the registry"),
+            Checkpoint(bool(sends_alerts), "Prometheus sends to Alertmanager"),
         ],
         "load": [
-            Sign(bool(reading and reading.has_rules), "Prometheus evaluates the rules"),
-            Sign(has_routes, "Alertmanager has the routes"),
-            *(Sign(False, problem) for problem in alerting_tokens.list_problems(AlertingToken.Purpose.FETCHING)),
+            Checkpoint(bool(reading and reading.has_rules), "Prometheus evaluates the rules"),
+            Checkpoint(has_routes, "Alertmanager has the routes"),
+            *(Checkpoint(False, problem) for problem in alerting_tokens.list_problems(AlertingToken.Purpose.FETCHING)),
         ],
         "test": [
-            Sign(has_test_arrived, "A test alert reached Alertmanager"),
-            Sign(is_reporting, "Alertmanager reports to the registry"),
+            Checkpoint(has_test_arrived, "A test alert reached Alertmanager"),
+            Checkpoint(is_reporting, "Alertmanager reports to the registry"),
         ],
     }
     if reading and reading.overwritten_label:
-        steps["configure"].append(Sign(False, OVERWRITTEN.format(reading.overwritten_label)))
+        steps["configure"].append(Checkpoint(False, OVERWRITTEN.format(reading.overwritten_label)))
     if alertmanager and (failing := list_failing(alertmanager.notification_counts)):
-        steps["test"].append(Sign(False, describe_failures(failing)))
+        steps["test"].append(Checkpoint(False, describe_failures(failing)))
     return steps
 
 

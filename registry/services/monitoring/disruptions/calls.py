@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterator
 from registry.models import DisruptionWatch, Environment, Integration
 from registry.models.monitoring.health import Health, select_health
 from registry.services.monitoring import outages
-from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.support.page_paths import build_path
 from registry.telemetry.current import Doubt, Reading, is_failing_share
 
 
-def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
+def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom]:
     for caller in outages.load_callers(_load_readings(keys)):
         integration, environment, reading = caller.integration, caller.environment, caller.reading
         problem = f"{reading.sentence}." if reading.is_known else reading.reason
@@ -23,7 +23,7 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
             caller.provider_group: caller.provider.name,
             caller.credentials_group: f"Credentials of {caller.consumer.name}",
         }
-        yield Sign(
+        yield Symptom(
             key=f"{integration.pk}/{environment.pk}/{reading.contract}",
             state=_find_phase(reading),
             observed_at=reading.ends_at,
@@ -78,5 +78,5 @@ def _find_phase(reading: Reading) -> State:
 
 
 KIND = Kind(
-    name="calls", read=read_signs, title="Broken", failure_kind="contract.broken", recovery_kind="contract.recovered"
+    name="calls", read=read_symptoms, title="Broken", failure_kind="contract.broken", recovery_kind="contract.recovered"
 )

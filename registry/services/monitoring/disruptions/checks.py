@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from registry.models import DisruptionWatch, SyntheticCheck
 from registry.services.monitoring import outages
-from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.services.monitoring.promises import promise
 from registry.services.monitoring.promises.testing import judge_check
 from registry.support.page_paths import build_path
@@ -16,7 +16,7 @@ from registry.telemetry.current import Reading
 _STATES = {promise.State.FAILS: State.FAILING, promise.State.HOLDS: State.CALM}
 
 
-def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
+def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom]:
     running = SyntheticCheck.objects.running().filter(environment__is_production=True)
     running = running.select_related("integration").defer("integration__search_text")
     checks = list(running.filter(Q(outcome=SyntheticCheck.Outcome.FAILED) | Q(pk__in=keys)))
@@ -27,7 +27,7 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
         state = _STATES.get(judge_check(check, timezone.now())[0], State.UNCLEAR)
         if state is not State.FAILING and str(check.pk) not in keys:
             continue
-        yield Sign(
+        yield Symptom(
             key=str(check.pk),
             state=state,
             observed_at=check.checked_at,
@@ -44,7 +44,7 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
 
 KIND = Kind(
     name="checks",
-    read=read_signs,
+    read=read_symptoms,
     title="Check failed",
     failure_kind="check.failed",
     recovery_kind="check.recovered",

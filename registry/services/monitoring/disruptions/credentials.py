@@ -3,17 +3,17 @@
 from collections.abc import Collection, Iterator
 
 from registry.models import DisruptionWatch, SyntheticCheck
-from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.support.page_paths import build_path
 
 
-def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
+def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom]:
     checks = SyntheticCheck.objects.running().filter(outcome="").exclude(token_endpoint="")
     for check in checks.select_related("integration", "environment").defer("integration__search_text"):
         if not check.lacks_credentials and str(check.pk) not in keys:
             continue
         overview = build_path("integration", check.integration.slug)
-        yield Sign(
+        yield Symptom(
             key=str(check.pk),
             state=State.FAILING if check.lacks_credentials else State.UNCLEAR,
             observed_at=check.checked_at,
@@ -28,5 +28,9 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
 
 
 KIND = Kind(
-    name="credentials", read=read_signs, title="Check can't sign in", failure_kind="check.failed", records_events=False
+    name="credentials",
+    read=read_symptoms,
+    title="Check can't sign in",
+    failure_kind="check.failed",
+    records_events=False,
 )

@@ -7,13 +7,13 @@ from django.utils import timezone
 
 from registry.models import DisruptionWatch, Environment, FileFeed, Integration
 from registry.services.file_deliveries.histories import MAX_LISTED, load_histories, load_terms
-from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.support.page_paths import build_path
 
 MAX_AGE = timedelta(days=3)
 
 
-def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
+def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom]:
     now = timezone.now()
     misses = []
     for history in load_histories(load_terms(FileFeed.objects.filter(environment__is_production=True)), now):
@@ -28,7 +28,7 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
         integration, environment = integrations[terms.integration_id], environments[terms.environment_id]
         group = f"files/{integration.pk}/{due.due_at.isoformat()}"
         key = f"{group}/{environment.pk}/{due.contract}"
-        yield Sign(
+        yield Symptom(
             key=key,
             state=State.IDLE if key in keys else State.FAILING,
             observed_at=now,
@@ -44,4 +44,4 @@ def read_signs(keys: Collection[str], _: DisruptionWatch) -> Iterator[Sign]:
         )
 
 
-KIND = Kind(name="files", read=read_signs, title="Late file", failure_kind="file.late", forgotten_after=MAX_AGE)
+KIND = Kind(name="files", read=read_symptoms, title="Late file", failure_kind="file.late", forgotten_after=MAX_AGE)

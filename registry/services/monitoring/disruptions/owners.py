@@ -8,15 +8,15 @@ from django.db.models import Q
 from registry.access import scoping
 from registry.models import Integration, Membership, Person
 from registry.models.monitoring.owners import load_owners
-from registry.services.monitoring.disruptions.signs import Sign
+from registry.services.monitoring.disruptions.symptoms import Symptom
 
 
-def list_owners(signs: Sequence[Sign]) -> list[set[Person]]:
-    """Return the owners of each sign who may see it. If there are none, the creator of its record stands in."""
-    integration_ids = {sign.integration.pk for sign in signs if sign.integration}
+def list_owners(symptoms: Sequence[Symptom]) -> list[set[Person]]:
+    """Return the owners of each symptom who may see it. If there are none, the creator of its record stands in."""
+    integration_ids = {symptom.integration.pk for symptom in symptoms if symptom.integration}
     integrations = Integration.objects.filter(pk__in=integration_ids)
-    teams_of_signs = _list_teams(signs, integration_ids)
-    memberships = Membership.objects.filter(team__slug__in=set().union(*teams_of_signs))
+    teams_of_symptoms = _list_teams(symptoms, integration_ids)
+    memberships = Membership.objects.filter(team__slug__in=set().union(*teams_of_symptoms))
     member_ids = defaultdict(set)
     for team_slug, person_id in memberships.values_list("team__slug", "person"):
         member_ids[team_slug].add(person_id)
@@ -31,21 +31,21 @@ def list_owners(signs: Sequence[Sign]) -> list[set[Person]]:
                 excluded_ids[integration_id].add(person.pk)
     records = integrations.only("owner", "created_by").in_bulk()
     owners = []
-    for sign, teams in zip(signs, teams_of_signs, strict=True):
+    for symptom, teams in zip(symptoms, teams_of_symptoms, strict=True):
         owner_ids = set().union(*(member_ids[team] for team in teams))
-        if sign.integration:
-            record = records[sign.integration.pk]
+        if symptom.integration:
+            record = records[symptom.integration.pk]
             reader_ids = people.keys() - excluded_ids[record.pk]
             owner_ids = reader_ids & {*owner_ids, record.owner_id} or reader_ids & {record.created_by_id}
         owners.append({people[key] for key in owner_ids if key in people})
     return owners
 
 
-def _list_teams(signs: Sequence[Sign], integration_ids: set[int]) -> list[set[str]]:
+def _list_teams(symptoms: Sequence[Symptom], integration_ids: set[int]) -> list[set[str]]:
     parties_by_place = load_owners(integration_ids)
-    teams_of_signs = []
-    for sign in signs:
-        parties = parties_by_place[sign.integration.pk, sign.environment.pk] if sign.integration else []
-        parties = [party for party in parties if party.system_slug in sign.system_slugs] or parties
-        teams_of_signs.append({sign.team_slug, *(party.team_slug for party in parties)} - {""})
-    return teams_of_signs
+    teams_of_symptoms = []
+    for symptom in symptoms:
+        parties = parties_by_place[symptom.integration.pk, symptom.environment.pk] if symptom.integration else []
+        parties = [party for party in parties if party.system_slug in symptom.system_slugs] or parties
+        teams_of_symptoms.append({symptom.team_slug, *(party.team_slug for party in parties)} - {""})
+    return teams_of_symptoms

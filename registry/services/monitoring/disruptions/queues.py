@@ -7,12 +7,12 @@ from django.utils import timezone
 
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetterSource, DisruptionWatch
-from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.services.monitoring.promises.queues import QUEUE, judge_queue
 from registry.support.page_paths import build_path
 
 
-def read_signs(keys: Collection[str], watch: DisruptionWatch) -> list[Sign]:
+def read_symptoms(keys: Collection[str], watch: DisruptionWatch) -> list[Symptom]:
     sources = DeadLetterSource.objects.active().filter(broker__environment__is_production=True)
     earlier_counts, watch.counts = watch.counts, {}
     arrivals = {int(key): 0 for key in keys}
@@ -31,16 +31,16 @@ def read_signs(keys: Collection[str], watch: DisruptionWatch) -> list[Sign]:
             arrivals[row["pk"]] = count - earlier_counts[counter]
     sources = sources.filter(pk__in=arrivals).annotate(queue=QUEUE)
     sources = sources.select_related("integration", "team", "broker__environment")
-    return [_build_sign(source, arrivals[source.pk]) for source in sources.defer("integration__search_text")]
+    return [_build_symptom(source, arrivals[source.pk]) for source in sources.defer("integration__search_text")]
 
 
-def _build_sign(source: DeadLetterSource, arrived_count: int) -> Sign:
+def _build_symptom(source: DeadLetterSource, arrived_count: int) -> Symptom:
     state = State.UNCLEAR
     if arrived_count:
         state = State.FAILING
     elif judge_queue(vars(source)["queue"], timezone.now()) is None:
         state = State.CALM
-    return Sign(
+    return Symptom(
         key=str(source.pk),
         state=state,
         observed_at=source.looked_at,
@@ -59,7 +59,7 @@ def _build_sign(source: DeadLetterSource, arrived_count: int) -> Sign:
 
 KIND = Kind(
     name="queues",
-    read=read_signs,
+    read=read_symptoms,
     title="Dead letters",
     failure_kind="source.letters_arrived",
     forgotten_after=timedelta(hours=1),

@@ -72,9 +72,9 @@ def test_a_look_shows_the_first_messages_and_leaves_all_in_the_queue(world, brok
     )
     with pytest.raises(NotAllowed):
         first_look.look(source, by=mallory)
-    glimpses = first_look.look(source, by=paul)
-    assert first_look.list_unmatched_masks(glimpses) == ["emial"]
-    bodies = [glimpse.content.body for glimpse in glimpses]
+    samples = first_look.look(source, by=paul)
+    assert first_look.list_unmatched_masks(samples) == ["emial"]
+    bodies = [sample.content.body for sample in samples]
     assert [json.loads(body)["order"] for body in bodies] == list(range(10)) and "pat@" not in "".join(bodies)
     with connections.open(broker, place.name, place.kind) as client:
         wait_until(lambda: client.measure_depth().messages == 12)

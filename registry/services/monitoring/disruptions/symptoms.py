@@ -18,7 +18,7 @@ class State(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Sign:
+class Symptom:
     """What the stored data says about one contract, check or queue."""
 
     key: str
@@ -26,7 +26,7 @@ class Sign:
     observed_at: datetime | None
     environment: Environment
     group: str
-    """Signs of one group in one environment share a message, also if their kinds differ."""
+    """Symptoms of one group in one environment share a message, also if their kinds differ."""
     group_name: str
     possible_group_names: dict[str, str] = field(default_factory=dict)
     """By group, if that depends on the cause. A recovery has the name under which its failure was announced."""
@@ -52,8 +52,8 @@ class Sign:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Kind:
     name: str
-    read: Callable[[Collection[str], DisruptionWatch], Iterable[Sign]]
-    """Returns the signs of what fails and of these keys, with a fixed number of queries. It leaves out what is gone."""
+    read: Callable[[Collection[str], DisruptionWatch], Iterable[Symptom]]
+    """Returns the symptoms of what fails and of these keys, except what is gone. The number of queries is fixed."""
     title: str
     failure_kind: str
     recovery_kind: str = ""

@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 from registry.models import Disruption, Person
-from registry.services.monitoring.disruptions.signs import Kind, Sign, State
+from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 
 CALM_MINUTES = 15
 DORMANT_AFTER = timedelta(hours=1)
@@ -14,44 +14,44 @@ JOINS_WITHIN = timedelta(hours=6)
 
 
 @dataclass(eq=False, slots=True)
-class Course:
-    """A stored disruption, with the current state of its subject in `sign`."""
+class TrackedDisruption:
+    """A stored disruption, with the current state of its subject in `symptom`."""
 
     kind: Kind
-    sign: Sign
+    symptom: Symptom
     row: Disruption
     event_kind: str = ""
     """Set if it has just begun or recovered."""
     is_news: bool = False
     owners: set[Person] = field(default_factory=set)
     explanations: list[str] = field(default_factory=list)
-    """Signs of planned work. Like `owners`, only loaded when there is something to tell."""
+    """Planned work that may be the cause. Like `owners`, only loaded when there is something to tell."""
 
     @property
     def announced_name(self) -> str:
         _, _, group = self.row.group.partition("/")
-        return self.sign.possible_group_names.get(group, self.sign.group_name)
+        return self.symptom.possible_group_names.get(group, self.symptom.group_name)
 
     def advance(self, now: datetime) -> None:
-        row, sign = self.row, self.sign
-        if sign.state is State.FAILING:
+        row, symptom = self.row, self.symptom
+        if symptom.state is State.FAILING:
             if row.pk and row.is_backlog and self.is_settled(now):
                 row.is_backlog, self.event_kind = False, self.kind.failure_kind
             elif row.pk is None or row.has_recovered:
                 self.event_kind = self.kind.failure_kind
             self.is_news = not row.is_backlog and (row.pk is None or self.is_settled(now))
             row.failed_at, row.calm_since, row.has_recovered = now, None, False
-        elif sign.state is State.UNCLEAR:
+        elif symptom.state is State.UNCLEAR:
             row.calm_since = None
-        elif sign.state is State.CALM and sign.observed_at and not row.has_recovered:
+        elif symptom.state is State.CALM and symptom.observed_at and not row.has_recovered:
             row.calm_since = row.calm_since or now
             # The time of the data counts, because the last good reading stays for a while after its source is gone.
-            if sign.observed_at >= row.calm_since + timedelta(minutes=CALM_MINUTES):
+            if symptom.observed_at >= row.calm_since + timedelta(minutes=CALM_MINUTES):
                 row.has_recovered = True
                 self.event_kind = self.kind.recovery_kind
 
     def is_settled(self, now: datetime) -> bool:
-        """A consumer that has fallen silent doesn't keep the outage open for ever."""
+        """Whether it has recovered or gone quiet. A consumer that has fallen silent doesn't keep an outage open."""
         return self.row.has_recovered or self.row.failed_at < now - DORMANT_AFTER
 
     def can_be_joined(self, now: datetime) -> bool:
@@ -61,5 +61,5 @@ class Course:
     def is_over(self, now: datetime) -> bool:
         if self.row.has_recovered:
             return not self.row.notified_ids
-        is_recovering = self.sign.state is State.CALM and bool(self.kind.recovery_kind)
+        is_recovering = self.symptom.state is State.CALM and bool(self.kind.recovery_kind)
         return not is_recovering and self.row.failed_at < now - self.kind.forgotten_after
