@@ -44,7 +44,7 @@ def list_effects(traffic: Traffic, old: DesignRecord | None, new: DesignRecord) 
             name = str(after.name) if len(new.contracts) > 1 else ""
             for change, sentences in _describe(before, after, environments).items():
                 losses = tuple(_list_losses(change, before, after, environments))
-                effects.append(CallEffect(name, change.title, " ".join(sentences), losses))
+                effects.append(CallEffect(name, change.title, " ".join(dict.fromkeys(sentences)), losses))
     return list(dict.fromkeys(effects))
 
 

@@ -134,6 +134,8 @@ class LowerLimit(Change):
             peak = f"the busiest minute had about {format_count(counted.busiest_minute, 'call')}"
         elif self.name == "daily_quota":
             peak = f"the busiest day (UTC) had {format_count(counted.busiest_day, 'call')}"
+        elif self.name == "max_concurrent_calls":
+            return "Concurrent calls aren't counted, so the effect isn't known."
         else:
             return "Calls are only counted by the minute, so the effect isn't known."
         if self.is_shared:

@@ -189,3 +189,11 @@ def test_a_report_that_was_held_up_is_no_burst(report):
     report({100: 6_000}, age_s=3_600)
     assert load_counted().busiest_minute <= 100
     assert load_counted().calls / load_counted().active_minutes == 100
+
+
+@pytest.mark.slow
+def test_a_sentence_for_all_environments_stands_once(author, report):
+    for environment in ("production", "staging"):
+        report({100: 100}, environment=environment)
+    Window(author).type("contracts.0.policy.rate_limit.burst_per_second", "5")
+    assert read_part(author.get(f"{ADDRESS}/submit/"), "main").count("Calls are only counted by the minute") == 1
