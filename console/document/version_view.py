@@ -10,13 +10,14 @@ from django.urls import reverse
 
 from console.charts import call_durations
 from console.current_user import get_user
+from console.document.links import build_field_url
 from console.document.screen_view import ScreenView
 from console.integration import discussion
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.diff import Verdict
 from registry.design.record import DesignRecord
-from registry.design.record.findings import Finding, Severity
+from registry.design.record.findings import Finding, Problem, Severity
 from registry.document.document_view import ByBlock
 from registry.document.nodes import Node
 from registry.document.offers import BlockOffer, find_offer
@@ -30,6 +31,7 @@ from registry.services.monitoring.alerting.set_up import find_production
 from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import fold, list_visible
 from registry.services.monitoring.promises.promise import Promise
+from registry.services.review.obstacles import list_obstacles
 from registry.services.traffic import Traffic, load_traffic
 from registry.telemetry.estimates import Estimate
 
@@ -153,13 +155,37 @@ class VersionView(DiscussedView):
         # The checklist consists of the blanks, which the document shows anyway.
         return [finding for finding in findings if not finding.is_checklist]
 
-    @property
-    def error_count(self) -> int:
-        return sum(finding.severity == Severity.ERROR for finding in self.findings)
+    @cached_property
+    def obstacles(self) -> list[Problem]:
+        return list_obstacles(self.record, self.findings) if self.is_draft else []
 
     @property
-    def warning_count(self) -> int:
-        return sum(finding.severity == Severity.WARNING for finding in self.findings)
+    def next_obstacle_url(self) -> str:
+        """Open the first block with an error, or the one after the open block. The submit page explains the rest."""
+        pointers = {}
+        for address, findings in self.findings_by_block.items():
+            if errors := [finding for _, finding in findings if finding.severity == Severity.ERROR]:
+                pointers[address] = errors[0].path
+        if not pointers:
+            return reverse("submit", args=[self.integration.slug])
+        addresses = list(pointers)
+        open_address = self.form.node.address if self.form else ""
+        index = addresses.index(open_address) + 1 if open_address in pointers else 0
+        address = addresses[index % len(addresses)]
+        return f"{build_field_url(self.integration, pointers[address] or address)}#block-{address}"
+
+    @property
+    def has_warnings(self) -> bool:
+        return any(finding.severity == Severity.WARNING for finding in self.findings)
+
+    @cached_property
+    def needed_addresses(self) -> set[str]:
+        addresses: set[str] = set()
+        for finding in self.findings:
+            if finding.severity == Severity.ERROR:
+                pointers = (finding.path, *finding.further_paths)
+                addresses.update(self.root.find_nearest(pointer).address for pointer in pointers)
+        return addresses
 
     @cached_property
     def offers(self) -> dict[str, BlockOffer]:
@@ -176,6 +202,8 @@ class VersionView(DiscussedView):
         remarks: dict[str, list[object]] = defaultdict(list)
         for address, findings in self.findings_by_block.items():
             remarks[address] += [finding for _, finding in findings]
+        for address in sorted(self.needed_addresses):
+            remarks[self.root.descend(address).find_block().address].append(address)
         for address, estimates in self.estimates_by_block.items():
             remarks[address] += [estimate for _, estimate in estimates]
         for address, picture in self.duration_pictures.items():

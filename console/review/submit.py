@@ -21,7 +21,6 @@ from console.requests import PageRequest
 from console.review import kept_defaults
 from registry.access import permissions
 from registry.delivery import repeated_writes
-from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.quantities.plurals import join_words
 from registry.design.record.findings import Finding, Problem, Severity
@@ -44,9 +43,9 @@ from registry.services.authoring import across, consumers, readiness, revisions,
 from registry.services.live.forecasts import forecast_approval
 from registry.services.requirements import Submission
 from registry.services.review import reviews, submitting
+from registry.services.review.obstacles import list_obstacles
 from registry.services.signers import list_signers
 from registry.services.traffic import load_traffic
-from registry.services.word_matching import load_word_matching
 from registry.support.errors import DomainError, Invalid, Stale
 
 
@@ -187,6 +186,7 @@ def _render_submit_page(
         "integration": integration,
         "revision": draft,
         "errors": by_severity[Severity.ERROR],
+        "obstacles": list_obstacles(draft.record, findings),
         "warnings": by_severity[Severity.WARNING],
         "checklist": [question for question in questions if question.finding.is_checklist],
         "default_blocks": [block for block in default_blocks if block.is_live],
@@ -224,9 +224,9 @@ def _render_submit_page(
         "base": base,
     }
     if base:
-        context["listed_changes"] = list_changes(DocumentView(draft.record, base.record))
-        matching = load_word_matching(integration.slug, base.record, draft.record)
-        context["own_consequences"] = assess(base.record, draft.record, matching=matching)
+        compared = DocumentView(draft.record, base.record, verdict, slug=integration.slug)
+        context["listed_changes"] = list_changes(compared)
+        context["own_consequences"] = compared.consequences
         context["kept_values"] = list_kept_values(base.record, draft.record)
     traffic = load_traffic(integration, draft.record)
     context["call_effects"] = real_calls.list_effects(traffic, base.record if base else None, draft.record)

@@ -179,6 +179,11 @@ class DocumentView:
         return {}
 
     @cached_property
+    def needed_addresses(self) -> set[str]:
+        """The places whose errors keep a draft from being submitted."""
+        return set()
+
+    @cached_property
     def threads_by_block(self) -> ByBlock[Any]:
         return {}
 

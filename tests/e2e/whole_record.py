@@ -41,7 +41,7 @@ def start(author, consumer_team, provider_team):
     page.get_by_label("Other (full template)").check()
     author.input_count += len(answers) + 2
     author.press("Continue")
-    expect(page.locator("#draft-bar")).to_contain_text("blanks left")
+    expect(page.locator("#draft-bar")).to_contain_text("Click a value and type")
 
 
 def write(author):

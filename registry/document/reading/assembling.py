@@ -9,7 +9,6 @@ from registry.document.comparing import change_list, folding
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 from registry.document.reading import contents, rendering
-from registry.document.reading.values import count_blanks
 from registry.document.templating import render_template
 
 
@@ -27,7 +26,6 @@ def draw_document(view: DocumentView) -> dict[str, object]:
     return {
         "view": view,
         "chapters": chapters,
-        "blank_count": count_blanks(leading_html) + sum(count_blanks(chapter.html) for chapter in chapters),
         "contents": contents.list_entries(view),
         "leading_html": leading_html,
         "listed_changes": change_list.list_changes(view),

@@ -38,7 +38,7 @@ class Canvas:
             html = controls.draw_control(drawing, node, blank, derived, has_focus=self.focus is node)
         else:
             html = values.draw_value(drawing, node, blank, derived)
-        if blank and values.count_blanks(html):
+        if blank and values.is_blank(html):
             self.blank_addresses.add(node.address)
         return html
 

@@ -29,7 +29,7 @@ def _draw_entry(drawing: Drawing, node: Node, blank: str, derived: str, *, has_f
     description = describe_custom_field(node, custom_field) if custom_field else describe_field(node)
     classes = "entry"
     if blank and not text and not derived:
-        classes += " is-blank"
+        classes += f" {values.classify_blank(drawing.view, node)}"
     attributes: dict[str, str | bool] = {
         "class": classes,
         "id": f"field-{address}",

@@ -49,7 +49,7 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
     elif derived:
         content = escape(derived)
     elif blank and view.is_draft:
-        classes, content = "value is-blank", escape(f"[{blank}]")
+        classes, content = f"value {classify_blank(view, node)}", escape(f"[{blank}]")
         if node.spec.kind in ("choice", "yesno"):
             classes += " has-choices"
     elif node.parent and node.parent.identity == NEW_ROW:
@@ -70,9 +70,16 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
     )
 
 
-def count_blanks(html: str) -> int:
-    """Count the blanks as the script does. Users' text can't match, because its angle brackets are escaped."""
-    return len(_BLANK.findall(html))
+def classify_blank(view: DocumentView, node: Node) -> str:
+    """Return the classes of a blank. That of a new row stands for its empty list."""
+    row = node.parent
+    subject = row.parent if row and row.parent and row.identity == NEW_ROW else node
+    return "is-blank is-needed" if subject.address in view.needed_addresses else "is-blank"
+
+
+def is_blank(html: str) -> bool:
+    """Users' text can't match, because its angle brackets are escaped."""
+    return _BLANK.search(html) is not None
 
 
 def draw_field_attributes(view: DocumentView, node: Node) -> SafeString:

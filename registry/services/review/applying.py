@@ -12,7 +12,7 @@ from registry.formats.importers.reading.folders import get_stem
 from registry.models import Integration, Person, Review, Revision
 from registry.services import locks
 from registry.services.authoring import integrations, planned_descriptions, plans, revisions, uploads
-from registry.services.review import grouping, submitting
+from registry.services.review import grouping, obstacles, submitting
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid
 
@@ -75,7 +75,7 @@ def _check_together(steps: list[plans.Step], request: plans.PlanRequest, *, by: 
         for key, text in step.justifications.items():
             validator.clean_text(key, text, max_length=2_000)
         try:
-            submitting.refuse_oversized(step.file.record)
+            obstacles.refuse_oversized(step.file.record)
         except Invalid as error:
             validator.problems += error.problems
         step.obstacles += _describe(validator.problems)

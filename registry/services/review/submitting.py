@@ -9,13 +9,9 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions, scoping
-from registry.delivery.document import compile_settings
 from registry.design.diff import compare
-from registry.design.quantities.plurals import format_count
-from registry.design.record import DesignRecord, documents
-from registry.design.record.findings import Finding, Problem, Severity
-from registry.models import Compatibility, Environment, Person, Review, Revision
-from registry.models.live.releases import MAX_BODY_SIZE
+from registry.design.record.findings import Finding, Severity
+from registry.models import Compatibility, Person, Review, Revision
 from registry.services import locks, requirements
 from registry.services.accounts import machines
 from registry.services.audit import events
@@ -23,9 +19,8 @@ from registry.services.authoring import consumers, readiness, verdicts
 from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.services.notifications import lead_notices, review_notices
 from registry.services.requirements import Submission
-from registry.services.review import grouping, pending
+from registry.services.review import grouping, obstacles, pending
 from registry.services.validation import Validator
-from registry.support.errors import Invalid
 
 REVIEW_TIME = timedelta(days=7)
 
@@ -65,8 +60,7 @@ def submit(
     require_fresh(locked_draft, if_match)
     findings = check_record_unredacted(locked_draft, locked_draft.record)
     visible_findings = scoping.redact(findings)
-    _refuse_errors(visible_findings)
-    refuse_oversized(locked_draft.record)
+    obstacles.refuse_obstacles(locked_draft.record, visible_findings)
     requirement = requirements.decide_requirement(integration.in_force, locked_draft, author, submission=submission)
     is_required = requirements.needs_justifications(requirement)
     if keeps_justifications and not justification:
@@ -137,24 +131,6 @@ def _notify_consumers(review: Review, verdict: verdicts.Verdict) -> None:
     for consumer in others.affected if others else ():
         if sentences := [str(effect) for effect in consumer.effects if effect.verdict != "harmless"]:
             review_notices.notify_consumer_affected(review, consumer.slug, consumer.teams, sentences)
-
-
-def _refuse_errors(findings: list[Finding]) -> None:
-    errors = [
-        Problem(finding.path, finding.message, finding.fix)
-        for finding in findings
-        if finding.severity == Severity.ERROR
-    ]
-    if errors:
-        raise Invalid(errors, f"{format_count(len(errors), 'error')} must be fixed before this can be reviewed.")
-
-
-def refuse_oversized(record: DesignRecord) -> None:
-    for environment in Environment.objects.all():
-        size = len(documents.to_canonical_bytes(compile_settings(record, environment.slug)))
-        if size > MAX_BODY_SIZE - 1_000:
-            message = f"gives {size:,} bytes of settings in {environment.name}; the limit is {MAX_BODY_SIZE:,}"
-            raise Invalid([Problem("contracts", message, "Split the integration in two.")])
 
 
 def _validate_justifications(

@@ -211,10 +211,6 @@ export const syncing = {
     }
     documentPage.holdStill(() => fields.tidy());
     decisions.show();
-    const tally = document.getElementById("blank-tally");
-    if (!tally) return;
-    const count = documentPage.root.querySelectorAll(".is-blank").length;
-    Object.assign(tally, { hidden: !count, textContent: `${count} blank${count === 1 ? "" : "s"} left` });
   },
 
   showState() {

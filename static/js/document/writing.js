@@ -200,10 +200,10 @@ export const writing = {
     const next = index < 0 ? nextBelow : places[index + 1];
     const target = (this.lastSelector === selector && next) || places[0];
     Object.assign(this, { lastSelector: selector, lastTarget: target });
-    if (!target) return;
     documentPage.openFoldsAround(target);
     target.scrollIntoView({ block: "center", behavior: "instant" });
-    if (target.dataset.place) fields.focus(target);
+    const blank = target.matches(".is-about-blanks") && target.closest(".doc-block").querySelector(".value.is-needed");
+    if (blank) fields.focus(blank);
     else target.focus({ preventScroll: true });
   },
 
@@ -230,7 +230,7 @@ export const writing = {
     else if (link.matches("[data-block] [data-edits]"))
       this.edit(link.closest("[data-block]").dataset.block, { opensForm: true });
     else if ("at" in dataset) this.goToPosition(link);
-    else if ("next" in dataset) this.goToNext(dataset.next);
+    else if ("next" in dataset && document.querySelector(`.document ${dataset.next}`)) this.goToNext(dataset.next);
     else if (this.isSending && !staysOnPage && !isScripted) syncing.flush().then(() => location.assign(link.href));
     else return false;
     return true;

@@ -194,4 +194,6 @@ def test_draft_page_names_the_version_in_force(second: Integration, ann: Person,
     revisions.start_draft(second, by=ann)
     assert "Your edits go into draft 1.3. Version 1.2 stays live in Production." in text(by_ann.get(DESIGN))
     assert "1.3 is a draft. 1.2 is the approved version." in text(sign_in(cora).get(DESIGN))
-    assert "1.2 is the approved version. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))
+    assert "1.2 is the approved version. 1.3 is a draft: what it would change" in text(
+        by_ann.get(f"{BASE}/?revision=1.2")
+    )

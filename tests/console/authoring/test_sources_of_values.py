@@ -15,7 +15,6 @@ from tests.console.document.blocks import (
     load_revision,
     load_root,
     parse,
-    read_text,
     run_command,
     start,
 )
@@ -83,8 +82,7 @@ def test_a_new_record_and_its_new_items_hold_only_what_was_typed(catalog, ann, k
         "topics-missing",
         *OPEN_FINDINGS.get(kind, ()),
     }
-    page = parse(client.get(DESIGN).content)
-    assert f"{len(page.select('.is-blank'))} blanks left" in read_text(page.find(id="draft-bar"))
+    assert len(parse(client.get(DESIGN).content).select(".is-needed")) <= 1
     run_command(client, "add", "contracts", "rest")
     operations = load_root()["contracts"].children[-1]["operations"].pointer
     for pointer, line in ((operations, "POST /a\nDELETE /a/{id}"), ("events", "paid\nfailed"), ("contracts", "grpc")):
@@ -98,7 +96,7 @@ def test_a_new_record_and_its_new_items_hold_only_what_was_typed(catalog, ann, k
 def test_an_import_holds_only_what_its_file_states(catalog, ann, name):
     client, content = sign_in(ann), corpus.read_sample(name)
     preview = client.post("/integrations/new/", {"file": SimpleUploadedFile(name, content.encode())})["Location"]
-    answers = {"name": "A", "slug": SLUG, "own": "payment-service", "other": "order-service", "create": "1"}
+    answers = {"name": "A", "slug": SLUG, "provider": "payment-service", "consumer": "order-service", "create": "1"}
     assert client.post(preview, answers).status_code == 302
     derivations = FROM_FILES | FROM_TEMPLATE if name.endswith(".md") else FROM_FILES
     assert list_untraced(f"{content} {answers}", derivations) == {}

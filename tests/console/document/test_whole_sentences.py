@@ -18,7 +18,8 @@ from tests.record_fields import build_full_document, list_cases
 pytestmark = pytest.mark.django_db
 
 DANGLING = re.compile(
-    r"\b(after|and|at least|at most|by|calls|every|for|from|in|of|on|over|the|to|try|when|with)\s*[,.:]?$(?<!calls\.)(?<!-After)"
+    r"\b(after|and|at least|at most|by|calls|every|for|from|in|of|on|over|the|to|try|when|with)\s*[,.:]?$"
+    r"(?<!calls\.)(?<!-After)"
     r"|\b(after|and|every|for|from|of|over|the|to|when|with)\s*[,.]|\s[,.]|[,:]$|^[,.]|^(calls|to|publishes)\b"
     r"|not stated|—",
     re.IGNORECASE,

@@ -8,7 +8,7 @@ from registry.design.record import documents
 from registry.models import ApprovalRule, Membership, Role, SignOff
 from registry.services.authoring.plans import PlanRequest
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import applying, approvals, invitations, quick_changes, reviews, submitting
+from registry.services.review import applying, approvals, invitations, obstacles, quick_changes, reviews
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
 from tests.registry.services.review.delegating import delegate
@@ -70,7 +70,7 @@ def test_an_author_cannot_delete_an_approval_rule(ada, ann):
 
 
 def test_settings_that_are_too_large_to_serve_are_not_submitted(draft, ann, monkeypatch):
-    monkeypatch.setattr(submitting, "MAX_BODY_SIZE", 1_500)
+    monkeypatch.setattr(obstacles, "MAX_BODY_SIZE", 1_500)
     with pytest.raises(Invalid, match="bytes of settings in Local; the limit is 1,500"):
         submit(ann)
     [step] = applying.plan(build_request(), by=ann)
