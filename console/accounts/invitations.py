@@ -3,7 +3,6 @@
 from http import HTTPStatus
 
 from django.contrib import messages
-from django.db import transaction
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.cache import never_cache
@@ -15,12 +14,9 @@ from console.current_user import get_user
 from console.forms.common import add_form_errors
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import Person, Team
+from registry.models import Person
 from registry.models.reorganisations import select_unmerged_teams
-from registry.services import locks
 from registry.services.accounts import invitations, people
-from registry.services.catalog import entries
-from registry.support.errors import DomainError
 
 MAX_SUGGESTIONS = 500
 
@@ -38,7 +34,7 @@ def invite(request: PageRequest) -> HttpResponse:
         if any(row.has_unannounced_teams for row in rows):
             names = dict.fromkeys(name for row in rows for name in row.new_teams.values())
             messages.info(request, f"These new teams will be added when you send: {', '.join(names)}.")
-        elif _invite_all(rows, parse_access(form.cleaned_data), by):
+        elif _send(rows, parse_access(form.cleaned_data), by):
             recipients = rows[0].email if len(rows) == 1 else f"each of the {len(rows)} people"
             messages.success(request, describe_invitation(recipients))
             return redirect("people")
@@ -52,29 +48,22 @@ def invite(request: PageRequest) -> HttpResponse:
     return render(request, "console/accounts/invite.html", context, status=status)
 
 
-@transaction.atomic
-def _invite_all(rows: list[InviteeForm], shared: people.Access, by: Person) -> bool:
-    """Invite everyone, or no one. A refusal is added to its row."""
-    # People are locked before the audit log. The administrator's lock also makes a second click wait for the first.
-    locks.lock_people([by.pk, *(row.holder.pk for row in rows if row.holder)])
-    for row in rows:
-        try:
-            _invite(row, row.add_own_access(shared), by)
-        except DomainError as error:
-            add_form_errors(row, error)
-            transaction.set_rollback(True)
-            return False
+def _send(rows: list[InviteeForm], shared: people.Access, by: Person) -> bool:
+    """Return whether the invitations were sent. A refusal is added to its row."""
+    invitees = [
+        invitations.Invitee(
+            name=row.cleaned_data["name"],
+            email=row.email,
+            access=row.add_own_access(shared),
+            new_teams=row.new_teams,
+            holder=row.holder,
+            reactivates_holder=row.chosen_action == REACTIVATE,
+        )
+        for row in rows
+    ]
+    try:
+        invitations.invite_all(invitees, by=by)
+    except invitations.InviteeError as error:
+        add_form_errors(rows[error.position], error.refusal)
+        return False
     return True
-
-
-def _invite(row: InviteeForm, access: people.Access, by: Person) -> None:
-    for slug, name in row.new_teams.items():
-        if not Team.objects.filter(slug=slug).exists():
-            entries.save_team(slug=slug, name=name, by=by)
-    if row.holder and row.chosen_action == REACTIVATE:
-        invitations.invite_back(row.holder, access, by=by)
-    elif row.holder is None and Person.objects.filter(email__iexact=row.email, is_machine=False).exists():
-        raise DomainError(f"{row.email} has just been invited.", "Send the form again for the others.")
-    else:
-        username = invitations.choose_username(row.email)
-        people.invite(username=username, name=row.cleaned_data["name"], email=row.email, access=access, by=by)
