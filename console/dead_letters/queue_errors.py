@@ -1,5 +1,6 @@
 """The errors of the matching messages, each with an example and its trend. Nothing is decrypted for them."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from django.utils.safestring import SafeString
@@ -26,11 +27,18 @@ class ErrorBar(Bar):
     has_namesake: bool
 
 
+def group_by_cause(letters: Iterable[DeadLetter], limit: int) -> dict[int, list[DeadLetter]]:
+    """Return the messages of the most frequent causes, by the cause's key."""
+    letters_by_cause: dict[int, list[DeadLetter]] = {}
+    for letter in letters:
+        letters_by_cause.setdefault(letter.group_id, []).append(letter)
+    keys = sorted(letters_by_cause, key=lambda key: -len(letters_by_cause[key]))
+    return {key: letters_by_cause[key] for key in shorten(keys, limit, "errors")}
+
+
 def build_bars(source: DeadLetterSource, sample: list[DeadLetter], filters: LetterFilters) -> list[ErrorBar]:
-    members: dict[int, list[DeadLetter]] = {}
-    for letter in sample:
-        members.setdefault(letter.group_id, []).append(letter)
-    keys = shorten(sorted(members, key=lambda key: -len(members[key])), MAX_ERRORS, "errors")
+    members = group_by_cause(sample, MAX_ERRORS)
+    keys = list(members)
     groups, group_trends = DeadLetterGroup.objects.in_bulk(keys), trends.load_group_trends(keys)
     titles = [group.title for group in groups.values()]
     clauses = find_clauses(load_route(source), [members[key][0].pk for key in keys])
@@ -41,7 +49,7 @@ def build_bars(source: DeadLetterSource, sample: list[DeadLetter], filters: Lett
         has_class = bool(group.root_class or group.error_class)
         bars.append(
             ErrorBar(
-                label=group.title if has_class else example or group.title,
+                label=example if example and not has_class else group.title,
                 example=example if has_class else "",
                 count=len(members[key]),
                 total=len(sample),

@@ -28,7 +28,8 @@ class SearchNotes:
 def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | None, states: Q) -> SearchNotes | None:
     if not (selector.search and search):
         return None
-    clauses = search_parsing.parse(selector.search)
+    parsed = search_parsing.parse_with_doubts(selector.search)
+    clauses = parsed.clauses
     idle_exclusions = []
     candidates = selector.select_candidates(source).filter(states)
     for position, term in enumerate(search_terms.list_exclusions(clauses)):
@@ -51,8 +52,8 @@ def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | N
         idle_exclusions=list(map(str, idle_exclusions)),
         missing_fields=list(dict.fromkeys(missing_fields)),
         prefix_search=_suggest_prefix([term for term in idle_terms if term.field in seen_fields]),
-        plain_labels=search_parsing.list_labels_read_as_words(selector.search) if is_fruitless else [],
-        plain_operators=search_parsing.list_operators_read_as_words(selector.search),
+        plain_labels=parsed.labels_read_as_words if is_fruitless else [],
+        plain_operators=parsed.operators_read_as_words,
         skips_masked_text=bool(source.masked) and any(not term.field for term in terms),
         undecided_count=search.unreadable,
     )

@@ -49,7 +49,8 @@ def _decode_latest(source: DeadLetterSource) -> Iterator[DecodedPayload]:
         return
     cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
     decoded_size = 0
-    for stored_payload in Payload.objects.filter(pk__in=keys):
+    # The second query only runs if the latest message lacks a mask.
+    for stored_payload in chain(Payload.objects.filter(pk=keys[0]), Payload.objects.filter(pk__in=keys[1:])):
         if payload := payloads.try_decrypt(stored_payload, cipher):
             sample = schemas.decode(payload)
             decoded_size += len(sample.body)

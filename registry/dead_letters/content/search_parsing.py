@@ -2,7 +2,7 @@
 
 import re
 from collections import deque
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import groupby
 
 from registry.dead_letters.content import search_terms, search_tokens
@@ -18,9 +18,31 @@ _JOINTS = (Kind.AND, Kind.OR, Kind.COMMA)
 _CONDITION_STARTS = (Kind.CONDITION, Kind.PHRASE, Kind.OPEN, Kind.NOT)
 
 
+@dataclass(frozen=True, slots=True)
+class ParsedSearch:
+    """A search's conditions, and the words that may have been meant as more than words."""
+
+    clauses: Clauses
+    labels_read_as_words: list[str]
+    operators_read_as_words: list[str]
+
+
 def parse(text: str) -> Clauses:
-    """Raises Invalid, with the part that wasn't understood."""
-    tokens = deque(_read_tokens(text))
+    """Return the conditions of a search. Raises Invalid, with the part that wasn't understood."""
+    return _parse_clauses(deque(_read_tokens(text)))
+
+
+def parse_with_doubts(text: str) -> ParsedSearch:
+    tokens = _read_tokens(text)
+    words = [token.text.lower() for token in tokens if token.kind == Kind.WORD]
+    return ParsedSearch(
+        clauses=_parse_clauses(deque(tokens)),
+        labels_read_as_words=[token.text for token in tokens if search_tokens.is_label(token)],
+        operators_read_as_words=[word for word in search_terms.OPERATOR_WORDS if word in words],
+    )
+
+
+def _parse_clauses(tokens: deque[Token]) -> Clauses:
     if not tokens:
         return []
     condition = _parse_sequence(tokens, 0)
@@ -32,15 +54,6 @@ def parse(text: str) -> Clauses:
     if any(HIDDEN in (term.value or "") for term in terms):
         raise Invalid([Problem("search", "can't look for a masked value", "Leave out the dots.")])
     return list(condition.members) if isinstance(condition, Bracket) and condition.needs_all else [condition]
-
-
-def list_operators_read_as_words(text: str) -> list[str]:
-    words = [token.text.lower() for token in _read_tokens(text) if token.kind == Kind.WORD]
-    return [word for word in search_terms.OPERATOR_WORDS if word in words]
-
-
-def list_labels_read_as_words(text: str) -> list[str]:
-    return [token.text for token in _read_tokens(text) if search_tokens.is_label(token)]
 
 
 def _read_tokens(text: str) -> list[Token]:

@@ -7,6 +7,8 @@ from typing import Any
 import pytest
 from django.urls import reverse
 
+from registry.dead_letters.content import mask_check
+from registry.models import Payload
 from tests import letters
 from tests.console.browsing import form, sign_in, text
 
@@ -84,6 +86,22 @@ def test_a_stored_name_with_a_comma_stays_whole(source, cora):
     save_masks(browser, source, stored_text, "email, phone")
     source.refresh_from_db()
     assert sorted(source.masked) == ["email", "name, first", "phone"]
+
+
+def test_only_the_latest_message_is_loaded_if_it_has_every_mask(source, monkeypatch):
+    letters.create_letter(source, body=b"{}")
+    latest = letters.create_letter(source, **MESSAGES["JSON"])
+    source.masked = ["email"]
+    loaded_keys, load = [], Payload.from_db
+
+    def note_and_load(*arguments, **options):
+        payload = load(*arguments, **options)
+        loaded_keys.append(payload.pk)
+        return payload
+
+    monkeypatch.setattr(Payload, "from_db", note_and_load)
+    assert mask_check.check_latest(source) == []
+    assert loaded_keys == [latest.pk]
 
 
 def test_masks_without_messages_are_called_unchecked(source, cora):
