@@ -26,6 +26,7 @@ from registry.models.contacts import Contact, list_contacts, list_further_contac
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.services.monitoring import paging
+from registry.services.monitoring.alerting.states import AlertState
 from registry.services.monitoring.promises.evidence import Evidence, load_evidence
 from registry.services.monitoring.promises.listing import fold, list_conditions, list_visible
 from registry.services.monitoring.promises.promise import Kind, Promise, State
@@ -73,12 +74,13 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     situation = Situation(row, fresh)
     queues = [queue for queue in situation.facts["queues"] if environment and queue["environment_id"] == environment.pk]
     live_record = _apply_override(approved_record, evidence)
+    alert_states = _find_alert_states(integration, environment, evidence)
     live_state = LiveState(
         {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},
         {queue["place"]: queue["waiting"] for queue in queues if queue["waiting"] is not None},
         {reading.contract: reading.label for reading in health.readings if reading.is_broken},
         stopped_retries=_list_retrying(approved_record) - _list_retrying(live_record),
-        paging_doubt=_explain_paging(integration, environment, evidence),
+        paging_doubt="" if alert_states is None else paging.explain_doubt(alert_states),
     )
     system_names, team_names, _ = load_names(live_record)
     contacts = _list_live_contacts(integration, environment, revision)
@@ -92,7 +94,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         observations |= _describe_traffic(integration, environment)
     in_production = situation if row is integration else None
     context = subject.build_head_context(integration, by=by, tab="overview", situation=in_production) | {
-        "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, by=by),
+        "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, alert_states, by=by),
         "record": live_record,
         "signed_words": list_signed_words(live_record),
         "contacts": contacts,
@@ -148,10 +150,13 @@ def _apply_override(record: DesignRecord, evidence: Evidence | None) -> DesignRe
     return record
 
 
-def _explain_paging(integration: Integration, environment: Environment | None, evidence: Evidence | None) -> str:
+def _find_alert_states(
+    integration: Integration, environment: Environment | None, evidence: Evidence | None
+) -> list[AlertState] | None:
+    """Return the states of the environment's alerts, or None if they aren't known."""
     if environment is None or (evidence and Kind.ALERT in evidence.unread_kinds):
-        return ""
-    return paging.explain_doubt(evidence.alerts if evidence else paging.load_states(integration, environment))
+        return None
+    return evidence.alerts if evidence else paging.load_states(integration, environment)
 
 
 def _describe_promises(

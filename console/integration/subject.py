@@ -25,6 +25,7 @@ from registry.models import (
 from registry.models.accounts.people import select_display_name
 from registry.models.monitoring.health import Health
 from registry.services.monitoring import outages, paging
+from registry.services.monitoring.alerting.states import AlertState
 from registry.services.monitoring.promises.situation import Situation
 from registry.telemetry.current import Reading
 
@@ -117,11 +118,25 @@ def get_health(integration: Integration) -> Health:
 
 
 def list_outage_cards(
-    integration: Integration, readings: list[Reading], environment: Environment | None = None, *, by: Person
+    integration: Integration,
+    readings: list[Reading],
+    environment: Environment | None = None,
+    alert_states: list[AlertState] | None = None,
+    *,
+    by: Person,
 ) -> list[outage_cards.Card]:
+    """Return the banner's outages. `alert_states` are those of the environment, if the page has loaded them."""
     callers = outages.load_callers([(integration, reading) for reading in readings if reading.is_broken])
     cards = outage_cards.build_cards(outages.group_by_provider(callers, environment), by=by)
-    return [replace(card, paging_doubt=paging.explain_doubt_in_outage(integration, card.outage)) for card in cards]
+    states_by_environment = {} if alert_states is None else {environment: alert_states}
+    explained_cards = []
+    for card in cards:
+        place = card.outage.environment
+        if place not in states_by_environment:
+            states_by_environment[place] = paging.load_states(integration, place)
+        doubt = paging.explain_doubt_in_outage(states_by_environment[place], card.outage)
+        explained_cards.append(replace(card, paging_doubt=doubt))
+    return explained_cards
 
 
 def redirect_to_live(integration: Integration, environment: Environment) -> HttpResponse:

@@ -28,6 +28,7 @@ from registry.models import (
     Integration,
     LivePeriod,
     Measurement,
+    Release,
     Revision,
     Rollout,
     TelemetryServer,
@@ -81,6 +82,21 @@ def load_subjects(integration_ids: Iterable[int]) -> dict[str, Subject]:
     """Return these integrations by their slugs, without their telemetry."""
     revisions = _select_revisions().filter(integration__in=integration_ids)
     return {subject.slug: subject for subject in _read_subjects(revisions, is_streamed=False)}
+
+
+def build_live_subjects(releases: Iterable[Release]) -> dict[int, Subject]:
+    """Return what is live with each release, by its integration's key. Unlike `load_subjects`, it reads no record."""
+    environments, follows_0_4 = load_environments(), Compatibility.is_on()
+    subjects = {}
+    for release in releases:
+        served: tuple[ServedVersion, ...] = ()
+        if release.kind == Release.Kind.ROLLOUT:
+            canary = release.rollout.revision
+            served = (ServedVersion(release.environment.slug, canary.version, canary.record, is_rolled_out=True),)
+        names = release.integration.slug, release.integration.name, release.revision.version
+        subject = Subject(*names, release.revision.record, environments, "", follows_0_4=follows_0_4, served=served)
+        subjects[release.integration_id] = subject
+    return subjects
 
 
 def iter_alerting_metrics() -> Iterator[tuple[str, str]]:

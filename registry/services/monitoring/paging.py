@@ -50,10 +50,10 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
     return "" if has_input else "Alerts have no input"
 
 
-def explain_doubt_in_outage(integration: Integration, outage: Outage) -> str:
+def explain_doubt_in_outage(states: Iterable[AlertState], outage: Outage) -> str:
     """Like `explain_doubt`, for the alerts that this outage could fire. Custom alerts may be about calls too."""
     names = (CUSTOM.alert, *_list_possible_alerts(outage))
-    return explain_doubt(state for state in load_states(integration, outage.environment) if state.alert.name in names)
+    return explain_doubt(state for state in states if state.alert.name in names)
 
 
 def _list_possible_alerts(outage: Outage) -> tuple[str, ...]:

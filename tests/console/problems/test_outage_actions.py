@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.models import LeftOutCalls, Notice
 from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters
-from registry.services.monitoring import sampling
+from registry.services.monitoring import paging, sampling
 from tests import landscape
 from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG, send_report
@@ -148,6 +148,12 @@ class TestPaging:
     def test_banner_and_diagram_say_if_nobody_is_paged(self, service, oncall, words):
         service.run(1, bad=240)
         assert text(sign_in(oncall).get(OVERVIEW)).count(words) == 2
+
+    @pytest.mark.parametrize("channel", ["slack"])
+    def test_the_banner_uses_the_alert_states_of_the_overview(self, service, oncall, monkeypatch):
+        service.run(1, bad=240)
+        monkeypatch.delattr(paging, "load_states")
+        assert text(sign_in(oncall).get(OVERVIEW)).count("Nobody is paged") == 2
 
 
 def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):

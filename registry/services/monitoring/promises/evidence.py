@@ -11,10 +11,8 @@ from django.utils import timezone
 
 from registry.delivery import features
 from registry.design.record import DesignRecord
-from registry.formats.monitoring.subject import ServedVersion, Subject
 from registry.models import (
     Broker,
-    Compatibility,
     DeadLetterSource,
     Environment,
     Integration,
@@ -189,17 +187,10 @@ def _add_calls(by_id: dict[int, Evidence], environment: Environment) -> None:
 
 
 def _add_alerts(by_id: dict[int, Evidence], environment: Environment) -> None:
-    environments, follows_0_4 = designs.load_environments(), Compatibility.is_on()
+    subjects = designs.build_live_subjects(evidence.release for evidence in by_id.values())
     for key, loaded in alerting.load_evidence(by_id, environment).items():
         evidence = by_id[key]
-        release = evidence.release
-        rolled_out = [release.rollout.revision] if release.kind == Release.Kind.ROLLOUT else []
-        served = tuple(
-            ServedVersion(environment.slug, revision.version, revision.record, True) for revision in rolled_out
-        )
-        names = release.integration.slug, release.integration.name, release.revision.version
-        subject = Subject(*names, evidence.record, environments, "", follows_0_4=follows_0_4, served=served)
-        evidence.alerts = check_alerts(subject, environment, loaded, timezone.now())
+        evidence.alerts = check_alerts(subjects[key], environment, loaded, timezone.now())
         evidence.unsigned_alerts = count_unsigned_alerts(evidence.alerts, environment, loaded)
 
 
