@@ -35,6 +35,7 @@ FEWER_PROCESSES = (
 )
 """Pages live for a second here, which is too short for helper processes and optimizing compilers to pay off."""
 POSITION_REVIEW_BAR = "position => document.querySelector('.review-bar')?.style.setProperty('position', position)"
+SCROLL_TO = "([left, top]) => scrollTo({left, top, behavior: 'instant'})"
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]
 
 
@@ -166,8 +167,12 @@ def violations() -> Callable[..., list[str]]:
             page.evaluate(AXE_SCRIPT)
         # A link that happens to be scrolled behind the review's sticky bar would count as too small.
         page.evaluate(POSITION_REVIEW_BAR, "static")
+        # So would one behind the top bar.
+        position = page.evaluate("[scrollX, scrollY]")
+        page.evaluate(SCROLL_TO, [0, 0])
         problems, passed = page.evaluate(ACCESSIBILITY, {"rules": rules, "judged": list(judged)})
         page.evaluate(POSITION_REVIEW_BAR, "")
+        page.evaluate(SCROLL_TO, position)
         judged.update(passed)
         return list(problems)
 

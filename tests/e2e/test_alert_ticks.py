@@ -22,8 +22,6 @@ def test_a_new_alert_is_for_nobody_until_it_is_ticked(visit, violations):
     form.locator("summary").click()
     checkbox = form.get_by_label("No data from any caller for 20 minutes")
     checkbox.check()
-    # The top bar would cover a part of the table.
-    page.evaluate("scrollTo(0, 0)")
     assert violations(page) == []
     form.get_by_role("button", name="Confirm").click()
     expect(row).to_contain_text("PagerDuty checkout-on-call")

@@ -94,8 +94,6 @@ def test_example_is_generated_and_validated_against_its_schema(
     example, notes = page.locator("[name='events.0.example']"), page.locator(".is-open")
     expect(notes).to_contain_text("Valid against its schema.")
     assert '"id": 3' in example.input_value()
-    # A link that has scrolled partly behind the header would count as too small.
-    page.evaluate("scrollTo({top: 0, behavior: 'instant'})")
     assert violations(page) == []
     schema = page.locator("[name='events.0.data_schema']")
     set_code(schema, SCHEMA.replace("3", "4"))
@@ -115,8 +113,6 @@ def test_definition_tables_are_accessible(
     page.goto(f"{live_server.url}/integrations/orders-to-payments/design/")
     page.get_by_role("link", name="ReserveRequest").first.click()
     expect(page).to_have_url(re.compile("#contract-1-type-ReserveRequest$"))
-    # Elements that are partly covered by the sticky bar would count as too small.
-    page.evaluate("scrollTo(0, 0)")
     assert violations(page) == []
     page.set_viewport_size(NARROW)  # type: ignore[arg-type]
     expect(page.locator(".table-wrap[tabindex='0']:visible")).to_have_count(0)
@@ -143,7 +139,5 @@ def test_next_runs_follow_typing_and_answers(live_server, context, draft, ann, v
     page.get_by_role("button", name="GB-ENG").click()
     expect(runs).to_contain_text("United Kingdom, ENG")
     expect(runs.get_by_role("cell", name="20:00")).to_have_count(5)
-    # A value that happens to be scrolled behind the top bar would count as too small.
-    page.evaluate("scrollTo(0, 0)")
     assert violations(page) == []
     leave(page)

@@ -80,7 +80,6 @@ def test_the_code_editor_saves_its_text_and_marks_the_line_of_a_finding(visit, l
     page.keyboard.press("Tab")
     expect(page.locator(".CodeMirror-focused")).to_have_count(0)
     Author(page).wait()
-    page.evaluate("scrollTo(0, 0)")
     assert list_page_problems(page) == []
     page.reload()
     expect(page.locator("#contract-1-proto")).to_contain_text("Missing b = 1")

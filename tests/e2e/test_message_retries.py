@@ -26,6 +26,4 @@ def test_the_picture_follows_the_retries_and_their_topic(visit, list_page_proble
     page.locator("[name='topics.0.dead_letter']").fill("parked")
     page.keyboard.press("Tab")
     expect(block).to_contain_text("Then the message goes to parked.")
-    # A value that happens to be scrolled behind the top bar would count as too small.
-    page.evaluate("scrollTo(0, 0)")
     assert list_page_problems(page) == []
