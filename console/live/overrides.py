@@ -146,7 +146,7 @@ def _check_retry_lists(before: Release, patch: dict[str, Any]) -> list[str]:
     if changes and overridden_retries.has_no_effect(served, overlay):
         message = f"This would have no effect on the SDKs. {changes[0].disagreement}"
         raise Invalid([Problem("", message, overridden_retries.ADVICE)])
-    return [f"{change.sentence} {change.disagreement} {overridden_retries.ADVICE}" for change in changes]
+    return [f"{change.sentence} {change.warning}" for change in changes]
 
 
 @require_POST

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from registry.design.diff.retried import describe_retried, find_retry
+from registry.design.diff.retried import describe_retried
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.retried_failures import find_retried
@@ -18,6 +18,11 @@ class ListChange(NamedTuple):
     sentence: str
     disagreement: str
     has_effect: bool
+
+    @property
+    def warning(self) -> str:
+        """How the error table overrules the list, and what to do instead. Empty if they agree."""
+        return self.disagreement and f"{self.disagreement} {ADVICE}"
 
 
 def list_changes(before: DesignRecord, overlay: OverriddenRecord) -> list[ListChange]:
@@ -46,8 +51,9 @@ def _iter_parts(contract_parts: dict[str, Any]) -> Iterator[tuple[str, dict[str,
 
 
 def _compare(old: Contract, new: Contract, operation: str) -> ListChange:
-    retry = find_retry(new, operation)
+    old_retry = old.policy.for_operation_named(operation).retry
+    retry = new.policy.for_operation_named(operation).retry
     subject = f"{operation} of {new.name}" if operation else new.name
     sentence = f"{subject} is retried on {describe_retried(new, retry)}."
-    has_effect = find_retried(new, retry) != find_retried(old, find_retry(old, operation))
+    has_effect = find_retried(new, retry) != find_retried(old, old_retry)
     return ListChange(sentence, describe_disagreement(new, retry), has_effect)

@@ -8,7 +8,7 @@ from typing import ClassVar
 from registry.design.quantities.plurals import format_count
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_ms
-from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, OperationPolicy, Policy, RateLimit
+from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, Policy, RateLimit
 from registry.design.record.retried_failures import find_retried, name_statuses
 
 from .counted_calls import CountedCalls
@@ -148,17 +148,13 @@ def list_changes(old: Contract, new: Contract, environment: str) -> list[Change]
     changes = list(_compare_calls((old, before), (new, after), applies_to_all=not after.operations))
     inherited = list(_compare_calls((old, before), (new, after), applies_to_all=False))
     for name in dict.fromkeys(own.operation for own in (*after.operations, *before.operations)):
-        for change in _compare_calls((old, _narrow(before, name)), (new, _narrow(after, name)), applies_to_all=False):
+        old_side, new_side = (old, before.for_operation_named(name)), (new, after.for_operation_named(name))
+        for change in _compare_calls(old_side, new_side, applies_to_all=False):
             if change not in inherited:
                 changes.append(replace(change, title=f"{change.title} for {name}"))
     if before.retry.max_retries and _is_lower(after.retry_budget.share_percent, before.retry_budget.share_percent):
         changes.append(FewerRetries("A lower retry budget", 0))
     return [*changes, *_compare_limits(before.rate_limit, after.rate_limit)]
-
-
-def _narrow(policy: Policy, operation: str | None) -> Policy:
-    overrides = next((own for own in policy.operations if own.operation == operation), OperationPolicy())
-    return policy.for_operation(overrides)
 
 
 def _is_lower(new: int | None, old: int | None) -> bool:
@@ -209,8 +205,9 @@ def _compare_retries(old_side: Side, new_side: Side) -> Iterator[Change]:
     dropped = [f"status {name}" for name in name_statuses(old_side[0], before.statuses - after.statuses)]
     if before.has_network_errors and not after.has_network_errors:
         dropped.append("a network error")
-    if (new.max_retries or 0) < old.max_retries:
-        yield FewerRetries("Fewer retries", 0 if dropped else new.max_retries or 0)
+    remaining_retries = new.max_retries or 0
+    if remaining_retries < old.max_retries:
+        yield FewerRetries("Fewer retries", 0 if dropped else remaining_retries)
     elif dropped:
         yield FewerRetries(f"No retry after {' or '.join(dropped)}", 0)
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from ..quantities.plurals import join_words
 from ..record import DesignRecord
 from ..record.contracts import Contract
-from ..record.policy import OperationPolicy, Retry
+from ..record.policy import Retry
 from ..record.retried_failures import find_retried, name_statuses
 from .matching import match
 
@@ -47,9 +47,5 @@ def _pair_retries(old: Contract, new: Contract) -> Iterator[tuple[str, Retry, Re
     for name in dict.fromkeys(own.environment or "" for own in (*new.policy.environments, *old.policy.environments)):
         yield f"In {name}, {new.name}", old.policy.for_environment(name).retry, new.policy.for_environment(name).retry
     for operation in dict.fromkeys(own.operation for own in (*new.policy.operations, *old.policy.operations)):
-        yield f"{operation} of {new.name}", find_retry(old, operation), find_retry(new, operation)
-
-
-def find_retry(contract: Contract, operation: str | None) -> Retry:
-    own = next((own for own in contract.policy.operations if own.operation == operation), OperationPolicy())
-    return contract.policy.for_operation(own).retry
+        before, after = old.policy.for_operation_named(operation), new.policy.for_operation_named(operation)
+        yield f"{operation} of {new.name}", before.retry, after.retry

@@ -12,7 +12,16 @@ from pydantic.fields import FieldInfo
 
 from ..record.base import MAX_LIST_LENGTH, Decimal, Duration, Percent, get_unit, to_seconds
 from ..record.policy import DAY_MS
-from .numbers import AMOUNT, DIGITS, UnclearQuantity, format_number, parse_amount, parse_number, strip_qualifiers
+from .numbers import (
+    AMOUNT,
+    DIGITS,
+    UnclearQuantity,
+    format_number,
+    has_raised_digits,
+    parse_amount,
+    parse_number,
+    strip_qualifiers,
+)
 from .rates import COUNT_NOUNS, parse_rate
 from .times import MAX_LENGTH, SECONDS, parse_duration, parse_lengths
 
@@ -54,8 +63,7 @@ class Quantity:
         if len(text) > MAX_LENGTH:
             return None
         text = self._remove_own_unit(text)
-        # Normalizing would turn 10⁶ into 106.
-        if any(sign.isnumeric() and not sign.isdecimal() for sign in text):
+        if has_raised_digits(text):
             return None
         text = unicodedata.normalize("NFKC", text)
         if self.can_be_none and _NONE.fullmatch(text):

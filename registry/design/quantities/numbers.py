@@ -72,6 +72,11 @@ class Number:
         return (self.value,) if self.other is None else (self.value, self.other)
 
 
+def has_raised_digits(text: str) -> bool:
+    """Whether it has numerals such as ⁶, ½ or a footnote's mark. Normalizing would turn 10⁶ into 106."""
+    return any(character.isnumeric() and not character.isdecimal() for character in text)
+
+
 def parse_number(text: str) -> Number | None:
     """Parse a number. `1,500` can be 1500 or 1.5, and `1.500` can be 1.5 or 1500. Returns None if the text is not a
     number.

@@ -273,6 +273,10 @@ class Policy(Part):
         parts = {name: _apply_overrides(getattr(overrides, name), getattr(self, name)) for name in LIVE_PARTS}
         return self.model_copy(update={**parts, "environments": ()})
 
+    def for_operation_named(self, name: str | None) -> "Policy":
+        """Like `for_operation`. An operation without settings of its own has those of the contract."""
+        return self.for_operation(next((own for own in self.operations if own.operation == name), OperationPolicy()))
+
     def for_operation(self, overrides: OperationPolicy) -> "Policy":
         """Return the retries and timeouts of one operation. The other parts only exist for a whole contract."""
         parts = {name: _apply_overrides(getattr(overrides, name), getattr(self, name)) for name in OPERATION_PARTS}

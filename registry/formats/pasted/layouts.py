@@ -9,6 +9,7 @@ from itertools import accumulate, pairwise
 from typing import Any
 
 from registry.design.definitions.layouts import UNUSED_NAME
+from registry.design.quantities.numbers import has_raised_digits
 from registry.design.record.base import MAX_LINE_LENGTH
 
 from . import UnreadableText
@@ -335,8 +336,7 @@ def _parse_number(text: str, field_name: str) -> int | None:
     if not text.strip():
         return None
     match = _NUMBER.fullmatch(unicodedata.normalize("NFKC", text).strip())
-    # Normalizing makes a digit of a footnote's mark.
-    if match is None or any(sign.isnumeric() and not sign.isdecimal() for sign in text):
+    if match is None or has_raised_digits(text):
         raise UnreadableText(
             f"“{text[:40]}” in the row of {field_name} is not a position or a length. Write a whole number."
         )

@@ -84,8 +84,7 @@ def _describe_retry_lists(plan: Plan) -> Iterator[Note]:
     if overridden_retries.has_no_effect(designed, plan.overlay):
         yield Note("This override has no effect on the SDKs.", is_warning=True)
     for change in overridden_retries.list_changes(designed, plan.overlay):
-        detail = change.disagreement and f"{change.disagreement} {overridden_retries.ADVICE}"
-        yield Note(change.sentence, detail, bool(detail))
+        yield Note(change.sentence, change.warning, is_warning=bool(change.warning))
 
 
 def describe_objection(plan: Plan) -> str:
