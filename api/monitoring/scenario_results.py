@@ -17,9 +17,9 @@ from api.problems import ApiError
 from api.shapes import Shape, Text
 from registry.access import permissions
 from registry.models import Integration, Person, System, Version
-from registry.services.live import standing_results
+from registry.services.live import effective_results
 from registry.services.monitoring import junit_reports, scenario_results
-from registry.services.monitoring.scenario_results import Reported
+from registry.services.monitoring.scenario_results import ReportedResult
 from registry.support.errors import NotAllowed
 
 MAX_RESULTS = 200
@@ -135,7 +135,7 @@ class ScenarioResultList(Endpoint):
         by = _require_reporter(request, owner)
         report = bodies.parse_body(request, ScenarioReport)
         version = _get_version(owner, report.version)
-        results = [Reported(**new_result.model_dump()) for new_result in report.results]
+        results = [ReportedResult(**new_result.model_dump()) for new_result in report.results]
         scenario_results.report(owner, version, results, by=by)
         return _serialize_results(version)
 
@@ -184,19 +184,19 @@ def _get_version(owner: Integration, name: str) -> Version:
 
 
 def _serialize_results(version: Version) -> ScenarioResults:
-    standing = standing_results.load_version_standing(version)
-    titles = standing_results.list_titles(version.record, standing)
-    scenarios = [_serialize_result(title, standing.get(title)) for title in titles]
+    results = effective_results.load_version_results(version)
+    titles = effective_results.list_titles(version.record, results)
+    scenarios = [_serialize_result(title, results.get(title)) for title in titles]
     return ScenarioResults(version=version.number, scenarios=scenarios)
 
 
-def _serialize_result(title: str, standing: standing_results.Standing | None) -> ScenarioResult:
-    if standing is None or not standing.is_current:
+def _serialize_result(title: str, effective: effective_results.EffectiveResult | None) -> ScenarioResult:
+    if effective is None or not effective.is_current:
         return ScenarioResult(
             scenario=title, outcome="not_checked", detail="", url="", reported_by=None, reported_at=None, tested_at=None
         )
-    last = standing.result
+    last = effective.result
     system_slug = last.system.slug if last.system else None
     return ScenarioResult.from_attributes(
-        last, tested_at=standing.tested_at, reported_by=last.person.username if last.person else system_slug
+        last, tested_at=effective.tested_at, reported_by=last.person.username if last.person else system_slug
     )

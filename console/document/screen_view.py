@@ -47,7 +47,7 @@ class ScreenView(DocumentView):
         return render_to_string("console/document/durations.html", context)
 
     def render_test_result(self, title: str) -> SafeString:
-        standing = (self.scenario_results or {}).get(title)
+        effective = (self.scenario_results or {}).get(title)
         is_scenario = any(scenario.title == title for scenario in self.record.testing.scenarios)
-        context = {"title": title, "standing": standing, "hides_time": is_scenario and self.shared_test_time}
+        context = {"title": title, "effective": effective, "hides_time": is_scenario and self.shared_test_time}
         return render_to_string("components/scenario_result.html", context)

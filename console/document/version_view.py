@@ -26,7 +26,7 @@ from registry.formats.exporters.pact import build_pacts
 from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions
-from registry.services.live import standing_results
+from registry.services.live import effective_results
 from registry.services.monitoring.alerting.set_up import find_production
 from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import fold, list_visible
@@ -285,7 +285,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def scenario_results(self) -> dict[str, Any] | None:
-        results = standing_results.load_version_standing(self.version)
+        results = effective_results.load_version_results(self.version)
         return None if self.is_draft and not results else results
 
     @property

@@ -13,7 +13,7 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, to_version
-from registry.services.live import pact_status, releases, standing_results
+from registry.services.live import effective_results, pact_status, releases
 from registry.services.monitoring import failed_tests
 
 
@@ -24,9 +24,9 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
     release = releases.get_in_force(integration, environment) if environment else None
     revision = release.revision if release else integration.in_force or integration.current
     assert revision is not None
-    standing = standing_results.load_version_standing(to_version(revision))
-    titles = standing_results.list_titles(revision.record, standing)
-    open_titles = [title for title in titles if title not in standing or standing[title].outcome != "passed"]
+    results = effective_results.load_version_results(to_version(revision))
+    titles = effective_results.list_titles(revision.record, results)
+    open_titles = [title for title in titles if title not in results or results[title].outcome != "passed"]
     example_title = shlex.quote(next(iter(open_titles or titles), ""))
     command = ["python", "-m", "integration_registry", "report", slug, "--url", settings.PUBLIC_URL]
     if revision.pk != integration.in_force_id:
@@ -35,7 +35,7 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
     context = subject.build_head_context(integration, by=get_user(request), tab="monitoring") | {
         "tested_version": revision.version,
         "served_in": environment if release else None,
-        "rows": [(title, standing.get(title)) for title in titles],
+        "rows": [(title, results.get(title)) for title in titles],
         "failed_tests": open_tests,
         "may_dismiss": bool(open_tests) and permissions.is_owner(get_user(request), integration),
         "pact_problem": pact_status.find_problem(integration),

@@ -5,7 +5,7 @@ from datetime import timedelta
 from registry.demo.clock import set_clock_back
 from registry.models import Integration, System, to_version
 from registry.services.monitoring import scenario_results
-from registry.services.monitoring.scenario_results import Reported
+from registry.services.monitoring.scenario_results import ReportedResult
 
 RUNS = (
     ("orders-to-payments", "order-service", timedelta(hours=5), ""),
@@ -20,8 +20,8 @@ def load_test_results() -> None:
         integration = Integration.objects.get(slug=slug)
         assert integration.in_force is not None
         version = to_version(integration.in_force)
-        results = [Reported(title, "passed") for title in scenario_results.list_titles(version)]
+        results = [ReportedResult(title, "passed") for title in scenario_results.list_titles(version)]
         if error:
-            results[0] = Reported(results[0].scenario, "failed", error)
+            results[0] = ReportedResult(results[0].scenario, "failed", error)
         with set_clock_back(age):
             scenario_results.report(integration, version, results, by=System.objects.get(slug=system))

@@ -84,7 +84,7 @@ def test_each_broken_part_changes_exactly_its_promises(
     monkeypatch.setattr(timezone, "now", lambda: read_clock() + clock["ahead"])
 
     def report_result(outcome):
-        results = [scenario_results.Reported("It works", outcome)]
+        results = [scenario_results.ReportedResult("It works", outcome)]
         scenario_results.report(integration, to_version(signed), results, by=catalog.systems["order-service"])
 
     def pass_time(minutes=15, *, has_instance=True, has_worker=True, releases_behind=0, failures=0):

@@ -62,7 +62,7 @@ class Running:
         sampling.sample()
 
     def report_test(self, outcome):
-        results, version = [scenario_results.Reported("It works", outcome)], to_version(self.integration.in_force)
+        results, version = [scenario_results.ReportedResult("It works", outcome)], to_version(self.integration.in_force)
         scenario_results.report(self.integration, version, results, by=System.objects.get(slug="alpha"))
 
     def list_met(self):

@@ -29,7 +29,7 @@ from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.observations import DETOUR
 from registry.services import alerting_tokens
-from registry.services.live import board, pact_status, releases, standing_results
+from registry.services.live import board, effective_results, pact_status, releases
 from registry.services.live.plans import notes, obstacles, risks
 from registry.services.live.plans.loading import load_plan, load_state
 from registry.services.live.plans.plan import Plan, build_overlay
@@ -165,13 +165,13 @@ def _check_instances(integration: Integration, revision: Revision, source: Envir
 
 def _check_tests(integration: Integration, revision: Revision, *, requires_results: bool) -> Check:
     """Check the results of the version's scenarios and Pact files that CI reported."""
-    standing = standing_results.load_standing([revision])[revision.pk]
-    outcomes = {title: entry.outcome for title, entry in standing.items() if entry.is_current}
+    results = effective_results.load_results([revision])[revision.pk]
+    outcomes = {title: entry.outcome for title, entry in results.items() if entry.is_current}
     failed_titles = sorted(title for title, outcome in outcomes.items() if outcome == ScenarioResult.Outcome.FAILED)
     if failed_titles:
         text = f"Failed tests of {revision.version}: {', '.join(failed_titles)}."
         return Check("tests", "failed", text, "Fix the service, or change the design record.")
-    missing_titles = [title for title in standing_results.list_titles(revision.record) if title not in outcomes]
+    missing_titles = [title for title in effective_results.list_titles(revision.record) if title not in outcomes]
     if requires_results and missing_titles:
         text = f"Tests of {revision.version} without a current result: {', '.join(missing_titles)}."
         return Check("tests", "failed", text, "Run them, and report their results.")
@@ -181,7 +181,7 @@ def _check_tests(integration: Integration, revision: Revision, *, requires_resul
         return Check("tests", "not_checked", f"Not known. {doubt}")
     if not outcomes:
         return Check("tests", "not_checked", f"No test results were reported for {revision.version}.")
-    if doubt := next((entry.doubt for entry in standing.values() if entry.doubt), ""):
+    if doubt := next((entry.doubt for entry in results.values() if entry.doubt), ""):
         if requires_results:
             return Check("tests", "failed", f"{doubt}.", "Run those tests again, or dismiss it under Test results.")
         return Check("tests", "not_checked", f"Not known. {doubt}.")

@@ -11,7 +11,7 @@ from registry.models import FailedTest, Integration, LivePeriod, Person, Revisio
 from registry.models.monitoring.scenarios import RETENTION
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.live.standing_results import hash_tests, select_failed_tests
+from registry.services.live.effective_results import hash_tests, select_failed_tests
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
 from registry.support.shortening import shorten

@@ -13,9 +13,9 @@ from registry.design.record.characters import escape_hidden
 from registry.formats import junit
 from registry.models import FailedTest, Integration, Person, System, Version
 from registry.services import locks
-from registry.services.live.standing_results import hash_tests, summarize_names
+from registry.services.live.effective_results import hash_tests, summarize_names
 from registry.services.monitoring import failed_tests, scenario_results
-from registry.services.monitoring.scenario_results import Reported
+from registry.services.monitoring.scenario_results import ReportedResult
 from registry.services.validation import Validator, mask_and_advise
 
 
@@ -114,8 +114,8 @@ def _format_name(case: junit.Case) -> str:
     return mask_and_advise(escape_hidden(case.failure_label))[:300]
 
 
-def _summarize(title: str, cases: list[junit.Case], url: str) -> Reported:
+def _summarize(title: str, cases: list[junit.Case], url: str) -> ReportedResult:
     failures = [case for case in cases if case.outcome == "failed"]
     named_cases = failures or cases
     detail = summarize_names(_format_name(named_cases[0]), len(named_cases))
-    return Reported(title, "failed" if failures else "passed", detail, url)
+    return ReportedResult(title, "failed" if failures else "passed", detail, url)

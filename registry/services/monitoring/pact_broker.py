@@ -18,9 +18,9 @@ from registry.models.live_periods import is_live
 from registry.outgoing import outgoing_http
 from registry.services.background import back_off
 from registry.services.live import pact_status
-from registry.services.live.standing_results import hash_tests, load_version_standing
+from registry.services.live.effective_results import hash_tests, load_version_results
 from registry.services.monitoring import scenario_results
-from registry.services.monitoring.scenario_results import Reported
+from registry.services.monitoring.scenario_results import ReportedResult
 from registry.support.errors import DomainError
 
 log = logging.getLogger(__name__)
@@ -97,28 +97,30 @@ def read(integration: Integration) -> int:
     return changed_count
 
 
-def _store(integration: Integration, version: Version, title: str, report: Reported | None, provider: System) -> bool:
+def _store(
+    integration: Integration, version: Version, title: str, report: ReportedResult | None, provider: System
+) -> bool:
     """Return whether the broker's answer changed anything."""
-    standing = load_version_standing(version).get(title)
+    effective = load_version_results(version).get(title)
     if report is None:
-        if standing is None or standing.outcome != "passed":
+        if effective is None or effective.outcome != "passed":
             return False
         scenario_results.withdraw(integration, version, title, by=provider)
         return True
-    if standing and (standing.has_failed_tests or not _replaces(report, standing.result)):
+    if effective and (effective.has_failed_tests or not _replaces(report, effective.result)):
         return False
     scenario_results.report(integration, version, [report], by=provider)
     return True
 
 
-def _replaces(report: Reported, last_result: ScenarioResult) -> bool:
+def _replaces(report: ReportedResult, last_result: ScenarioResult) -> bool:
     if report.outcome == "passed" and report.verified_at and last_result.verified_at is None:
         # What CI reported yields only to a newer pass.
         return report.verified_at > last_result.reported_at
     return (report.outcome, report.verified_at) != (last_result.outcome, last_result.verified_at)
 
 
-def _fetch_result(slug: str, broker: str, file: PactFile) -> Reported | None:
+def _fetch_result(slug: str, broker: str, file: PactFile) -> ReportedResult | None:
     """Return the result for the latest versions on both main branches. None if the pact is not verified yet."""
     try:
         rows = _fetch_rows(slug, broker, file, on_main_branch=True)
@@ -199,12 +201,12 @@ def _has_branch(row: Any) -> bool:
     return any(version.get("branch") for version in versions)
 
 
-def _parse_result(row: Any, file: PactFile) -> Reported | None:
+def _parse_result(row: Any, file: PactFile) -> ReportedResult | None:
     verification = row["verificationResult"]
     if not verification:
         return None
     detail = f"The Pact broker has the result of {file.provider} {row['provider']['version']['number']}."
-    return Reported(
+    return ReportedResult(
         file.title,
         "passed" if verification["success"] is True else "failed",
         detail[:500],

@@ -23,8 +23,8 @@ from registry.models import (
     to_version,
 )
 from registry.services.audit import events
-from registry.services.live import standing_results
-from registry.services.live.standing_results import hash_tests, load_version_standing
+from registry.services.live import effective_results
+from registry.services.live.effective_results import hash_tests, load_version_results
 from registry.services.monitoring import failed_tests
 from registry.services.validation import Validator
 
@@ -34,7 +34,7 @@ _LINK = re.compile(r"https://[A-Za-z0-9._~\-\[\]:]+(?:[/?#][^\s<>\"`\\^{}|]*)?")
 
 
 @dataclass(frozen=True, slots=True)
-class Reported:
+class ReportedResult:
     """The result of one scenario, with an optional link to the CI run."""
 
     scenario: str
@@ -49,7 +49,7 @@ class Reported:
 def report(
     integration: Integration,
     version: Version,
-    results: Sequence[Reported],
+    results: Sequence[ReportedResult],
     *,
     by: Person | System,
     at: datetime | None = None,
@@ -116,8 +116,8 @@ def report(
 def withdraw(integration: Integration, version: Version, title: str, *, by: System) -> None:
     """Forget the result of a pact that a newer, unverified one has replaced."""
     permissions.require_result_reporter(by, integration)
-    if standing := load_version_standing(version).get(title):
-        ScenarioResult.objects.filter(pk=standing.result.pk).update(is_withdrawn=True)
+    if effective := load_version_results(version).get(title):
+        ScenarioResult.objects.filter(pk=effective.result.pk).update(is_withdrawn=True)
     event_data = {"version": version.number, "content_hash": version.content_hash, "results": {}, "unverified": [title]}
     subject = f"integration/{integration.slug}"
     events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
@@ -125,7 +125,7 @@ def withdraw(integration: Integration, version: Version, title: str, *, by: Syst
 
 def list_titles(version: Version) -> list[str]:
     """Return the titles of the scenarios and pacts that the version promises to test."""
-    return standing_results.list_titles(version.record)
+    return effective_results.list_titles(version.record)
 
 
 @transaction.atomic

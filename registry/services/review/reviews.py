@@ -31,7 +31,7 @@ from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.authoring import descriptions, review_dates, revisions, verdicts
 from registry.services.authoring.revisions import format_subject
-from registry.services.live import checked_versions, promotions, standing_results
+from registry.services.live import checked_versions, effective_results, promotions
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.live.plans.plan import StalePlan
 from registry.services.notifications import draft_notices, lead_notices, review_notices
@@ -378,7 +378,7 @@ def _approve(
     new_releases = forecast.apply(revision, by=by, at=at)
     if not new_releases:
         checked_versions.update_checks(integration.pk)
-    standing_results.end_removed(revision)
+    effective_results.end_removed(revision)
     promotions.request(revision)
     traffic.keep_with_review(review)
     return {

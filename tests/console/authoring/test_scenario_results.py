@@ -9,7 +9,7 @@ from django.test import Client
 from registry.models import Integration, Person, to_version
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
-from registry.services.monitoring.scenario_results import Reported
+from registry.services.monitoring.scenario_results import ReportedResult
 from tests import landscape
 from tests.console.authoring.samples import get_document_page
 from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
@@ -37,7 +37,7 @@ def test_each_scenario_shows_its_result_for_the_version_on_the_page(
 ) -> None:
     assert "No result was reported." in get_document_page(client, ann)
     assert approved.in_force
-    results = [Reported(PAID, "passed"), Reported(FAILS, "failed", "<script>alert(1)</script>", RUN)]
+    results = [ReportedResult(PAID, "passed"), ReportedResult(FAILS, "failed", "<script>alert(1)</script>", RUN)]
     scenario_results.report(approved, to_version(approved.in_force), results, by=ann)
     paid, failed = list_result_html(client, ann)
     assert strip_tags(paid).startswith("Passed") and strip_tags(failed).startswith("Failed")

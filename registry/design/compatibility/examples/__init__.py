@@ -11,7 +11,7 @@ from jsonschema.exceptions import ValidationError
 from ..constraints import Difference
 from ..effects import Direction, Example
 from ..shapes import Shape, Shapes
-from .validation import Unconfirmed, Validator
+from .validation import UnknownValidity, Validator
 from .values import OTHER_NAME, ValueMaker
 
 MAX_CANDIDATES = 60
@@ -51,7 +51,7 @@ class ExampleFinder:
             text = json.dumps(value, ensure_ascii=False)
             if len(text) > MAX_LENGTH or (root.direction.is_text and not _is_plain_text(candidate, difference)):
                 continue
-            with suppress(Unconfirmed):
+            with suppress(UnknownValidity):
                 errors = _flatten(self.reader.list_errors(read_schema, value))
                 is_refused = any(_is_about(error, path, difference) for error in errors)
                 if is_refused and not self.writer.list_errors(written_schema, value):

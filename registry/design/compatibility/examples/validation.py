@@ -25,7 +25,7 @@ _FORMATS = FormatChecker(("date", "email", "ipv4", "ipv6", "uuid"))
 Check = Callable[[Any, Any, Any, Any], Any]
 
 
-class Unconfirmed(Exception):
+class UnknownValidity(Exception):
     """The validator can't tell whether the value is valid."""
 
 
@@ -52,7 +52,7 @@ class Validator:
         self._class.evolve = attrs.evolve
 
     def list_errors(self, schema: Any, value: Any) -> list[ValidationError]:
-        """Raises Unconfirmed or TooComplex."""
+        """Raises UnknownValidity or TooComplex."""
         try:
             with schemas.limit_steps(MAX_STEPS) as (_, skipped_patterns):
                 errors = list(self._class(schema, registry=Registry()).iter_errors(value))
@@ -60,15 +60,15 @@ class Validator:
             # Further values would use up the budget in the same way.
             raise TooComplex from error
         except (*INVALID_SCHEMA, RecursionError, Unresolvable) as error:
-            raise Unconfirmed from error
+            raise UnknownValidity from error
         if skipped_patterns:
-            raise Unconfirmed
+            raise UnknownValidity
         return errors
 
     def _check_reference(self, validator: Any, reference: str, value: Any, schema: Any) -> Any:
         target = self._document.locate(reference)
         if target is None:
-            raise Unconfirmed
+            raise UnknownValidity
         return validator.descend(value, target)
 
     def _check_required(self, validator: Any, names: Any, value: Any, schema: Any) -> Any:

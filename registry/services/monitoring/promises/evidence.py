@@ -29,7 +29,7 @@ from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.messages import Consumption, RunningConsumers, load_consumption, load_running_consumers
 from registry.services.file_deliveries.histories import load_histories
 from registry.services.file_deliveries.punctuality import FileHistory, list_terms
-from registry.services.live import board, standing_results
+from registry.services.live import board, effective_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
 from registry.services.monitoring.alerting.states import AlertState, check_alerts, count_unsigned_alerts
@@ -69,7 +69,7 @@ class Evidence:
     alerts: list[AlertState] = field(default_factory=list)
     unsigned_alerts: int = 0
     checks: dict[str, SyntheticCheck] = field(default_factory=dict)
-    results: dict[str, standing_results.Standing] = field(default_factory=dict)
+    results: dict[str, effective_results.EffectiveResult] = field(default_factory=dict)
     files: list[FileHistory] = field(default_factory=list)
     brokers: set[str] = field(default_factory=set)
     topics: dict[tuple[str, str], ObservedTopic] = field(default_factory=dict)
@@ -197,7 +197,7 @@ def _add_alerts(by_id: dict[int, Evidence], environment: Environment) -> None:
 def _add_tests(by_id: dict[int, Evidence], environment: Environment) -> None:
     for check in SyntheticCheck.objects.running_or_paused().filter(integration__in=by_id, environment=environment):
         by_id[check.integration_id].checks[check.contract] = check
-    results = standing_results.load_standing([evidence.release.revision for evidence in by_id.values()])
+    results = effective_results.load_results([evidence.release.revision for evidence in by_id.values()])
     for evidence in by_id.values():
         evidence.results = results.get(evidence.release.revision_id, {})
 

@@ -8,7 +8,7 @@ from registry.design.record import DesignRecord
 from registry.formats.exporters import pact
 from registry.formats.monitoring.synthetic_requests import get_trigger, list_environments
 from registry.models import Environment, ScenarioResult, SyntheticCheck
-from registry.services.live.standing_results import MAX_RESULT_AGE
+from registry.services.live.effective_results import MAX_RESULT_AGE
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.support.page_paths import build_path
@@ -81,23 +81,23 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
     report = Step("Send results from CI", evidence.build_path("report-results"))
     details = Step("See the results", report.path)
     for title, promise in promises.items():
-        standing = evidence.results.get(title)
-        if standing is None:
+        effective = evidence.results.get(title)
+        if effective is None:
             yield promise(State.NOT_SET_UP, "No result was reported", report)
             continue
-        reporter = standing.result.system or standing.result.person
+        reporter = effective.result.system or effective.result.person
         reported = partial(
-            promise, source=reporter.name if reporter else "Test results", observed_at=standing.tested_at
+            promise, source=reporter.name if reporter else "Test results", observed_at=effective.tested_at
         )
-        if standing.result.outcome == ScenarioResult.Outcome.FAILED:
+        if effective.result.outcome == ScenarioResult.Outcome.FAILED:
             yield reported(
-                State.FAILS, standing.result.detail or "The last run failed", details, title=f"A test fails: {title}"
+                State.FAILS, effective.result.detail or "The last run failed", details, title=f"A test fails: {title}"
             )
-        elif not standing.is_current:
+        elif not effective.is_current:
             yield reported(State.NOT_KNOWN, "The design has changed since the last run", report)
-        elif standing.doubt:
-            yield reported(State.NOT_KNOWN, standing.doubt, details)
-        elif standing.is_old(now):
+        elif effective.doubt:
+            yield reported(State.NOT_KNOWN, effective.doubt, details)
+        elif effective.is_old(now):
             yield reported(State.NOT_KNOWN, f"The last run is over {MAX_RESULT_AGE.days} days old", report)
         else:
             yield reported(State.HOLDS, "", details)

@@ -9,7 +9,7 @@ from django.urls import reverse
 
 from registry.models import Revision, ScenarioResult
 from registry.services.authoring import corrections
-from registry.services.live import standing_results
+from registry.services.live import effective_results
 from registry.services.monitoring import scenario_results
 from tests import landscape
 from tests.console.browsing import sign_in, text
@@ -77,8 +77,8 @@ def test_results_of_earlier_releases_carry_over_in_two_queries(pipeline):
     ScenarioResult.objects.update(tested_hash="")
     revisions = list(Revision.objects.order_by("number"))
     with QueryLimit(2):
-        standing = standing_results.load_standing(revisions)
-    assert [standing[revision.pk][PAID].is_current for revision in revisions] == [True, True, False]
+        results = effective_results.load_results(revisions)
+    assert [results[revision.pk][PAID].is_current for revision in revisions] == [True, True, False]
 
 
 def test_a_discarded_draft_clears_no_failure(pipeline, ann):

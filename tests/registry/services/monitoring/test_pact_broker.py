@@ -11,7 +11,7 @@ from django.urls import reverse
 from registry.models import Integration, Person, to_version
 from registry.outgoing import outgoing_http
 from registry.services.live import pact_status, release_checks
-from registry.services.live.standing_results import load_version_standing
+from registry.services.live.effective_results import load_version_results
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import background, landscape
 from tests.console.browsing import sign_in, text
@@ -49,7 +49,7 @@ def stub_broker(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list
 
 def get_outcome(integration: Integration) -> str | None:
     assert integration.in_force is not None
-    last_result = load_version_standing(to_version(integration.in_force)).get(TITLE)
+    last_result = load_version_results(to_version(integration.in_force)).get(TITLE)
     return last_result.outcome if last_result else None
 
 
@@ -153,9 +153,10 @@ def test_records_without_a_broker_are_not_read(approved: Integration, monkeypatc
 
 def test_an_unreadable_broker_stops_a_release_that_requires_results(approved, catalog, monkeypatch, empty_cache):
     results = [
-        scenario_results.Reported(scenario.title, "passed") for scenario in approved.in_force.record.testing.scenarios
+        scenario_results.ReportedResult(scenario.title, "passed")
+        for scenario in approved.in_force.record.testing.scenarios
     ]
-    results.append(scenario_results.Reported(TITLE, "passed"))
+    results.append(scenario_results.ReportedResult(TITLE, "passed"))
     scenario_results.report(approved, to_version(approved.in_force), results, by=catalog.systems["order-service"])
     stub_broker(monkeypatch, 503, "")
     background.read_pact_brokers()

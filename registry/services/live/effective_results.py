@@ -22,7 +22,9 @@ _LARGE_COLUMNS = ("document", "section_hashes", "stored_identities", "defaults")
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class EffectiveResult:
+    """The test result that counts for one scenario or pact of a version."""
+
     result: ScenarioResult
     is_current: bool
     """False for a pass from before its scenario, the contracts or the events changed."""
@@ -62,21 +64,21 @@ def hash_tests(version: Version) -> dict[str, str]:
     return {title: documents.hash_plain([sections, scenarios_by_title[title]]) for title in titles}
 
 
-def load_standing(revisions: Iterable[Revision]) -> dict[int, dict[str, Standing]]:
+def load_results(revisions: Iterable[Revision]) -> dict[int, dict[str, EffectiveResult]]:
     """Return the results by the version's key and by title. Titles without a result are missing."""
     return _load([to_version(revision) for revision in revisions])
 
 
-def load_version_standing(version: Version) -> dict[str, Standing]:
+def load_version_results(version: Version) -> dict[str, EffectiveResult]:
     return _load([version])[version.revision.pk]
 
 
 def end_removed(revision: Revision) -> None:
     """End the results of what a newly approved version lacks, so that they don't return with the title."""
     titles = hash_tests(to_version(revision))
-    is_standing = Q(revision__integration=revision.integration_id, removed_in=None)
-    ScenarioResult.objects.filter(is_standing).exclude(scenario__in=titles).update(removed_in=revision.number)
-    removed_ids = [test.pk for test in FailedTest.objects.filter(is_standing) if not _find_titles(test, titles)]
+    is_kept = Q(revision__integration=revision.integration_id, removed_in=None)
+    ScenarioResult.objects.filter(is_kept).exclude(scenario__in=titles).update(removed_in=revision.number)
+    removed_ids = [test.pk for test in FailedTest.objects.filter(is_kept) if not _find_titles(test, titles)]
     FailedTest.objects.filter(pk__in=removed_ids).update(removed_in=revision.number)
 
 
@@ -95,7 +97,7 @@ def select_failed_tests(integration_ids: Iterable[int]) -> QuerySet[FailedTest]:
     return tests.select_related("system", "person")
 
 
-def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
+def _load(versions: Sequence[Version]) -> dict[int, dict[str, EffectiveResult]]:
     revisions = [version.revision for version in versions]
     rows: list[Any] = list(
         ScenarioResult.objects.filter(revision__integration__in={revision.integration_id for revision in revisions})
@@ -112,7 +114,7 @@ def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
     failed_tests = defaultdict(list)
     for test in select_failed_tests({row.revision.integration_id for row in rows if row.has_tests}):
         failed_tests[test.revision.integration_id].append(test)
-    standing = {}
+    results = {}
     for version in versions:
         revision = version.revision
         histories: dict[str, list[ScenarioResult]] = defaultdict(list)
@@ -122,13 +124,13 @@ def _load(versions: Sequence[Version]) -> dict[int, dict[str, Standing]]:
             is_of_draft = row.revision_id == revision.pk and version.review is None
             if row.is_of(version) or ((is_inherited or is_of_draft) and not is_removed):
                 histories[row.scenario].append(row)
-        standing[revision.pk] = _choose_all(version, histories) if histories else {}
+        results[revision.pk] = _choose_all(version, histories) if histories else {}
         if own_tests := [test for test in failed_tests[revision.integration_id] if test.counts_for(revision)]:
-            _apply_failed_tests(standing[revision.pk], version, own_tests)
-    return standing
+            _apply_failed_tests(results[revision.pk], version, own_tests)
+    return results
 
 
-def _apply_failed_tests(standing: dict[str, Standing], version: Version, tests: list[FailedTest]) -> None:
+def _apply_failed_tests(results: dict[str, EffectiveResult], version: Version, tests: list[FailedTest]) -> None:
     """Let failed tests overrule the last run. One without a scenario may belong to any of them."""
     tests_by_title = defaultdict(list)
     titles = hash_tests(version)
@@ -148,10 +150,10 @@ def _apply_failed_tests(standing: dict[str, Standing], version: Version, tests: 
                 person=newest.person,
                 reported_at=newest.reported_at,
             )
-            standing[title] = Standing(failure, is_current=True, has_failed_tests=True)
-        elif unmatched and title in standing and standing[title].result.verified_at is None:
+            results[title] = EffectiveResult(failure, is_current=True, has_failed_tests=True)
+        elif unmatched and title in results and results[title].result.verified_at is None:
             doubt = f"A failure matches no scenario: {summarize_names(unmatched[0].detail, len(unmatched))}"
-            standing[title] = replace(standing[title], doubt=doubt)
+            results[title] = replace(results[title], doubt=doubt)
 
 
 def summarize_names(first_name: str, count: int) -> str:
@@ -167,8 +169,8 @@ def _add_missing_hashes(rows: Sequence[ScenarioResult]) -> None:
         row.tested_hash = hashes_by_text.get(row.content_hash, {}).get(row.scenario, "")
 
 
-def _choose_all(version: Version, histories: dict[str, list[ScenarioResult]]) -> dict[str, Standing]:
-    standing = {}
+def _choose_all(version: Version, histories: dict[str, list[ScenarioResult]]) -> dict[str, EffectiveResult]:
+    results = {}
     expired_before = timezone.now() - RETENTION
     for title, tested_hash in hash_tests(version).items():
         if title not in histories:
@@ -178,11 +180,11 @@ def _choose_all(version: Version, histories: dict[str, list[ScenarioResult]]) ->
             # An edit that was undone brings back the result of that text.
             row = next((candidate for candidate in histories[title] if candidate.is_of(version)), row)
         if row.has_failed:
-            standing[title] = Standing(row, is_current=True)
+            results[title] = EffectiveResult(row, is_current=True)
         elif not row.is_withdrawn and row.reported_at >= expired_before:
             is_current = row.tested_hash == tested_hash if row.tested_hash else row.is_of(version)
-            standing[title] = Standing(row, is_current)
-    return standing
+            results[title] = EffectiveResult(row, is_current)
+    return results
 
 
 def _choose(history: list[ScenarioResult]) -> ScenarioResult:
