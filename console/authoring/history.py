@@ -51,8 +51,8 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
         **({} if before else _describe_open_version(integration)),
     }
     if not before:
-        shelved_drafts = ShelvedDraft.objects.filter(revision__integration=integration).defer("revision__document")
-        context["shelved_drafts"] = shelved_drafts.select_related("revision__created_by", "shelved_by")
+        drafts_aside = ShelvedDraft.objects.filter(revision__integration=integration).defer("revision__document")
+        context["drafts_aside"] = drafts_aside.select_related("revision__created_by", "shelved_by")
     context["may_restore"] = context["may_edit"] and not _is_frozen(integration)
     return render(request, "console/authoring/history.html", context)
 

@@ -18,7 +18,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design import merge
 from registry.models import Integration, Revision, ShelvedDraft
-from registry.services.authoring import shelving, taking_up
+from registry.services.authoring import putting_aside, taking_up
 from registry.support.errors import Conflict
 
 
@@ -53,7 +53,7 @@ def put_aside(request: PageRequest, slug: str) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
         if cleaned["etag"] != draft.pk:
             raise Conflict("Another draft is open now.", "Open this page again.")
-        shelving.put_aside(draft, by=by)
+        putting_aside.put_aside(draft, by=by)
         messages.success(request, f"Draft {draft.version} is put aside.")
         return redirect("changes", slug)
 
@@ -69,24 +69,26 @@ def put_aside(request: PageRequest, slug: str) -> HttpResponse:
 
 def take_up(request: PageRequest, slug: str, key: int) -> HttpResponse:
     integration = _find_writable(request, slug)
-    shelved, newest = _find_shelved(integration, key), integration.in_force
-    if shelved is None or newest is None:
+    draft_aside, newest = _find_draft_aside(integration, key), integration.in_force
+    if draft_aside is None or newest is None:
         return _redirect_to_changes(request, slug)
-    merged = taking_up.merge_draft(shelved, newest, {})
+    merged = taking_up.merge_draft(draft_aside, newest, {})
     version = newest.version
 
     def submit(cleaned: FormData) -> HttpResponse:
         sides = {conflict.path: cleaned[f"take-{version}-{index}"] for index, conflict in enumerate(merged.conflicts)}
-        draft = taking_up.take_up(shelved, by=get_user(request), seen_version=cleaned["version"], sides=sides)
+        draft = taking_up.take_up(draft_aside, by=get_user(request), seen_version=cleaned["version"], sides=sides)
         messages.success(request, f"The draft is back, as {draft.version}.")
         return redirect("design", slug)
 
     def build_context() -> dict[str, object]:
-        with_own_values = taking_up.merge_draft(shelved, newest, {clash.path: "mine" for clash in merged.conflicts})
+        with_own_values = taking_up.merge_draft(
+            draft_aside, newest, {conflict.path: "mine" for conflict in merged.conflicts}
+        )
         possible_losses = [loss for loss in with_own_values.losses if loss not in merged.losses]
         return {
             "integration": integration,
-            "shelved": shelved,
+            "draft_aside": draft_aside,
             "merged": merged,
             "withheld_labels": with_own_values.withheld_labels,
             "possible_losses": taking_up.group_losses(possible_losses),
@@ -101,17 +103,17 @@ def take_up(request: PageRequest, slug: str, key: int) -> HttpResponse:
 
 def discard(request: PageRequest, slug: str, key: int) -> HttpResponse:
     integration = _find_writable(request, slug)
-    shelved = _find_shelved(integration, key)
-    if shelved is None:
+    draft_aside = _find_draft_aside(integration, key)
+    if draft_aside is None:
         return _redirect_to_changes(request, slug)
 
     def submit(_: FormData) -> HttpResponse:
-        shelving.discard(shelved, by=get_user(request))
+        putting_aside.discard(draft_aside, by=get_user(request))
         messages.success(request, "The draft is discarded.")
         return redirect("changes", slug)
 
     context = {
-        "title": f"Discard draft {shelved.revision.version}?",
+        "title": f"Discard draft {draft_aside.revision.version}?",
         "lead": "This can't be undone. The draft's editors are notified.",
         "button": "Discard draft",
         "is_danger": True,
@@ -126,9 +128,9 @@ def _find_writable(request: PageRequest, slug: str) -> Integration:
     return integration
 
 
-def _find_shelved(integration: Integration, key: int) -> ShelvedDraft | None:
-    shelved_drafts = ShelvedDraft.objects.filter(pk=key, revision__integration=integration)
-    return shelved_drafts.select_related("revision__based_on").first()
+def _find_draft_aside(integration: Integration, key: int) -> ShelvedDraft | None:
+    drafts_aside = ShelvedDraft.objects.filter(pk=key, revision__integration=integration)
+    return drafts_aside.select_related("revision__based_on").first()
 
 
 def _redirect_to_changes(request: PageRequest, slug: str) -> HttpResponse:

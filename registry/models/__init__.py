@@ -7,13 +7,13 @@ from .audit import ChainCheckpoint, ChainHead, Event
 from .authoring.attachments import AttachedFile
 from .authoring.descriptions import Description, FollowedSource, ReferenceEntry
 from .authoring.draft_edits import DraftEdit
+from .authoring.drafts_aside import ShelvedDescription, ShelvedDraft
 from .authoring.house_rules import HouseRule
 from .authoring.index import IndexedContract, IndexedEvent, IndexedFinding, IndexedParty, IndexedSystem, IndexedTopic
 from .authoring.integrations import ME, NOBODY, Integration
 from .authoring.lists import ListPreference, SavedView
 from .authoring.revisions import Contribution, Revision
 from .authoring.search import SearchEntry, SearchWord
-from .authoring.shelved_drafts import ShelvedDescription, ShelvedDraft
 from .authoring.surveys import Survey, SurveyFinding
 from .authoring.tags import Tag, Tagging
 from .authoring.uploads import Upload

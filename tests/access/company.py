@@ -31,7 +31,7 @@ from registry.models import (
     Team,
     Thread,
 )
-from registry.services.authoring import descriptions, revisions, shelving, uploads
+from registry.services.authoring import descriptions, putting_aside, revisions, uploads
 from registry.services.live import overrides
 from registry.support.sdk_packages import list_packages
 from tests import database, landscape, letters, states
@@ -142,7 +142,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
     integration, environment = Integration.objects.get(slug=slug), Environment.objects.get(slug="staging")
     by, approved, now = integration.created_by, integration.in_force, timezone.now()
     assert approved is not None
-    shelved = shelving.put_aside(revisions.start_draft(integration, by=by), by=by)
+    draft_aside = putting_aside.put_aside(revisions.start_draft(integration, by=by), by=by)
     draft, soon = revisions.start_draft(integration, by=by), now + timedelta(hours=1)
     [description] = uploads.read(f"openapi: 3.1.0\ninfo: {{title: {word}}}".encode(), "api.yaml").descriptions
     descriptions.save(draft, description, by=by)
@@ -202,7 +202,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
             "group": letter.group_id,
             "brokers/key": source.broker_id,
             "change-sets/key": change_set.pk,
-            "put-aside/key": shelved.pk,
+            "put-aside/key": draft_aside.pk,
             "threads/key": thread.pk,
             "comments/key": comment.pk,
             "proposals/key": comment.pk,

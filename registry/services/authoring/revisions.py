@@ -89,7 +89,7 @@ def restore(
     require_fresh(draft, if_match)
     record = _copy_sections(draft.record, version.record, event_data["sections"])
     if record != draft.record:
-        copy_shelved_editors(version.revision, draft)
+        copy_editors_from_aside(version.revision, draft)
     return replace(locked_integration, draft, record, by=by, kind="revision.restored", event_data=event_data)
 
 
@@ -105,7 +105,7 @@ def _restore_into_new(
     draft.store_identities(base.identities.follow(base.record, record), documents.hash_content(record))
     write(integration, draft, record, at=draft.created_at)
     note_contribution(draft, by=by, at=draft.created_at)
-    copy_shelved_editors(version.revision, draft)
+    copy_editors_from_aside(version.revision, draft)
     integration.current = draft
     integration.save()
     data = {**event_data, "based_on": base.version, "changes": summarize_changes(base.record, record)}
@@ -248,10 +248,13 @@ def note_contribution(revision: Revision, *, by: Person, at: datetime) -> None:
     Contribution.objects.get_or_create(revision=revision, person=by, defaults={"first_at": at})
 
 
-def copy_shelved_editors(source: Revision, draft: Revision) -> None:
+def copy_editors_from_aside(source: Revision, draft: Revision) -> None:
     """If `source` is put aside, make its editors count as editors of `draft`, which gets its text."""
-    for shelved in ShelvedDraft.objects.filter(revision=source):
-        rows = [Contribution(revision=draft, person_id=key, first_at=shelved.shelved_at) for key in shelved.editor_ids]
+    for draft_aside in ShelvedDraft.objects.filter(revision=source):
+        rows = [
+            Contribution(revision=draft, person_id=key, first_at=draft_aside.shelved_at)
+            for key in draft_aside.editor_ids
+        ]
         Contribution.objects.bulk_create(rows, ignore_conflicts=True)
 
 

@@ -26,7 +26,7 @@ from registry.models import (
     Visit,
 )
 from registry.services.audit import events
-from registry.services.authoring import revisions, shelved_descriptions, shelving
+from registry.services.authoring import descriptions_aside, putting_aside, revisions
 from registry.services.notifications import draft_notices
 from registry.support.errors import Conflict
 
@@ -45,16 +45,16 @@ class MergedDraft:
 
 
 @transaction.atomic
-def take_up(shelved: ShelvedDraft, *, by: Person, seen_version: str, sides: Mapping[str, merge.Side]) -> Revision:
+def take_up(draft_aside: ShelvedDraft, *, by: Person, seen_version: str, sides: Mapping[str, merge.Side]) -> Revision:
     """Open the next version with the draft's changes, comments and editors. `sides` decides each conflict."""
-    integration, shelved = shelving.lock(shelved, by=by)
+    integration, draft_aside = putting_aside.lock(draft_aside, by=by)
     if obstacle := find_obstacle(integration):
         raise obstacle
-    newest, old_draft = integration.in_force, shelved.revision
+    newest, old_draft = integration.in_force, draft_aside.revision
     assert newest is not None
     if seen_version != newest.version:
         raise Conflict(f"Version {newest.version} was approved since you opened this page.", "Check it again.")
-    merged = merge_draft(shelved, newest, sides)
+    merged = merge_draft(draft_aside, newest, sides)
     for conflict in merged.conflicts:
         if conflict.path not in sides:
             raise Conflict(f"Both versions changed {conflict.label}.", "Choose which value to keep.")
@@ -71,14 +71,14 @@ def take_up(shelved: ShelvedDraft, *, by: Person, seen_version: str, sides: Mapp
     integration.current = draft
     integration.save()
 
-    shelved_descriptions.bring_back(list(merged.description_names), draft)
-    revisions.copy_shelved_editors(old_draft, draft)
+    descriptions_aside.bring_back(list(merged.description_names), draft)
+    revisions.copy_editors_from_aside(old_draft, draft)
     revisions.note_contribution(draft, by=by, at=draft.created_at)
     Thread.objects.filter(revision=old_draft).update(revision=draft)
     PendingComment.objects.filter(revision=old_draft).update(revision=draft)
     Visit.objects.filter(revision=old_draft).update(revision=draft)
-    draft_notices.close(shelved)
-    shelved.delete()
+    draft_notices.close(draft_aside)
+    draft_aside.delete()
     details = {
         "put_aside_as": old_draft.version,
         "based_on": newest.version,
@@ -100,15 +100,15 @@ def find_obstacle(integration: Integration) -> Conflict | None:
     return None
 
 
-def merge_draft(shelved: ShelvedDraft, newest: Revision, sides: Mapping[str, merge.Side]) -> MergedDraft:
+def merge_draft(draft_aside: ShelvedDraft, newest: Revision, sides: Mapping[str, merge.Side]) -> MergedDraft:
     """A conflict without a side keeps the signed value."""
-    base = shelved.revision.based_on
+    base = draft_aside.revision.based_on
     assert base is not None
-    merged = merge.merge(base.record, shelved.revision.record, newest.record, take=sides)
+    merged = merge.merge(base.record, draft_aside.revision.record, newest.record, take=sides)
     readable = _remove_withheld_text(merged.record)
     withheld_labels = [change.label for change in compare(merged.record, readable)]
     record = documents.end_answers(readable)
-    names, file_conflicts = shelved_descriptions.merge(shelved, newest, sides)
+    names, file_conflicts = descriptions_aside.merge(draft_aside, newest, sides)
     losses = _list_losses(base.record, newest.record, record)
     return MergedDraft(record, [*merged.conflicts, *file_conflicts], names, losses, withheld_labels)
 

@@ -9,14 +9,14 @@ from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 
-def notify_put_aside(shelved: ShelvedDraft) -> None:
-    draft, by = shelved.revision, shelved.shelved_by
+def notify_put_aside(draft_aside: ShelvedDraft) -> None:
+    draft, by = draft_aside.revision, draft_aside.shelved_by
     notify(
-        _load_editors(draft, shelved.editor_ids) - {by},
+        _load_editors(draft, draft_aside.editor_ids) - {by},
         "draft.put_aside",
         f"Draft put aside: {draft.integration.name} {draft.version}",
         f"{by.name} put your draft aside. Its changes and comments are kept until you take it up again.",
-        _build_url(shelved),
+        _build_url(draft_aside),
     )
 
 
@@ -24,15 +24,15 @@ def notify_can_return(integration: Integration) -> None:
     """Tell the editors of drafts that were put aside that they can continue. Call this when the open version ends."""
     if integration.state == Integration.State.RETIRED:
         return
-    shelved_drafts = ShelvedDraft.objects.filter(revision__integration=integration)
-    for shelved in shelved_drafts.select_related("revision__integration").defer("revision__document"):
-        close(shelved)
+    drafts_aside = ShelvedDraft.objects.filter(revision__integration=integration)
+    for draft_aside in drafts_aside.select_related("revision__integration").defer("revision__document"):
+        close(draft_aside)
         notify(
-            _load_editors(shelved.revision, shelved.editor_ids),
+            _load_editors(draft_aside.revision, draft_aside.editor_ids),
             "draft.can_return",
-            f"You can take up your draft again: {integration.name} {shelved.revision.version}",
+            f"You can take up your draft again: {integration.name} {draft_aside.revision.version}",
             "No other version is open now. Take up your draft to merge its changes into the newest version.",
-            _build_url(shelved),
+            _build_url(draft_aside),
         )
 
 
@@ -46,10 +46,10 @@ def notify_discarded(draft: Revision, *, by: Person) -> None:
     )
 
 
-def close(shelved: ShelvedDraft) -> None:
+def close(draft_aside: ShelvedDraft) -> None:
     """Mark the notices that this draft can return as read."""
-    people = [shelved.revision.created_by_id, *shelved.editor_ids]
-    notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(shelved))
+    people = [draft_aside.revision.created_by_id, *draft_aside.editor_ids]
+    notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(draft_aside))
     notices.filter(read_at=None).update(read_at=timezone.now())
 
 
@@ -57,5 +57,5 @@ def _load_editors(draft: Revision, editor_ids: Iterable[int]) -> set[Person]:
     return set(Person.objects.filter(pk__in=[draft.created_by_id, *editor_ids]))
 
 
-def _build_url(shelved: ShelvedDraft) -> str:
-    return build_path("take-up", shelved.revision.integration.slug, shelved.pk)
+def _build_url(draft_aside: ShelvedDraft) -> str:
+    return build_path("take-up", draft_aside.revision.integration.slug, draft_aside.pk)

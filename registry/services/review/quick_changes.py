@@ -10,7 +10,7 @@ from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Person, Review, Revision, Role
 from registry.services import locks, requirements
 from registry.services.accounts.identities import Identity
-from registry.services.authoring import revisions, shelving
+from registry.services.authoring import putting_aside, revisions
 from registry.services.requirements import Submission
 from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict
@@ -61,7 +61,7 @@ def submit_and_sign(
         if not set(new_keys) <= set(seen.warning_keys):
             raise Conflict("This change has new warnings.", "Read them, say why in the note, and send it again.")
         if current and current.pk == seen.draft_id:
-            shelving.put_aside(current, by=by, makes_room=True)
+            putting_aside.put_aside(current, by=by, makes_room=True)
         draft = revisions.start_draft(integration, by=by)
         draft = revisions.replace(draft.integration, draft, record, by=by)
         justifications = _get_approval(base).justifications | dict.fromkeys(new_keys, note)

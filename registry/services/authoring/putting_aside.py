@@ -6,11 +6,11 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.models import Integration, Person, Revision, ShelvedDraft
 from registry.services import locks
-from registry.services.authoring import corrections, revisions, shelved_descriptions
+from registry.services.authoring import corrections, descriptions_aside, revisions
 from registry.services.notifications import draft_notices
 from registry.support.errors import Conflict
 
-MAX_SHELVED = 20
+MAX_DRAFTS_ASIDE = 20
 
 
 @transaction.atomic
@@ -23,38 +23,38 @@ def put_aside(draft: Revision, *, by: Person, makes_room: bool = False) -> Shelv
     revisions.require_open(integration, draft)
     if integration.in_force is None:
         raise Conflict("This draft is the only version.", "Make your change in it.")
-    if ShelvedDraft.objects.filter(revision__integration=integration).count() >= MAX_SHELVED:
+    if ShelvedDraft.objects.filter(revision__integration=integration).count() >= MAX_DRAFTS_ASIDE:
         raise Conflict("There are too many drafts put aside.", "Discard one of them under Changes.")
     if not makes_room:
         draft_notices.notify_can_return(integration)
     editor_ids = list(draft.contributions.values_list("person", flat=True))
-    shelved = ShelvedDraft.objects.create(
+    draft_aside = ShelvedDraft.objects.create(
         revision=draft, editor_ids=editor_ids, shelved_by=by, shelved_at=timezone.now()
     )
     draft.contributions.all().delete()
-    shelved_descriptions.store(shelved)
-    draft_notices.notify_put_aside(shelved)
+    descriptions_aside.store(draft_aside)
+    draft_notices.notify_put_aside(draft_aside)
     corrections.close_draft(integration, draft, "revision.put_aside", by=by, keeps_text=True)
-    return shelved
+    return draft_aside
 
 
 @transaction.atomic
-def discard(shelved: ShelvedDraft, *, by: Person) -> None:
+def discard(draft_aside: ShelvedDraft, *, by: Person) -> None:
     """Give up a draft that was put aside. Its text stays, as a discarded version."""
-    integration, shelved = lock(shelved, by=by)
-    draft = shelved.revision
-    revisions.copy_shelved_editors(draft, draft)
+    integration, draft_aside = lock(draft_aside, by=by)
+    draft = draft_aside.revision
+    revisions.copy_editors_from_aside(draft, draft)
     draft_notices.notify_discarded(draft, by=by)
-    draft_notices.close(shelved)
-    shelved.delete()
+    draft_notices.close(draft_aside)
+    draft_aside.delete()
     corrections.record_draft_end(integration, draft, "revision.discarded", by=by)
 
 
-def lock(shelved: ShelvedDraft, *, by: Person) -> tuple[Integration, ShelvedDraft]:
+def lock(draft_aside: ShelvedDraft, *, by: Person) -> tuple[Integration, ShelvedDraft]:
     """Read the draft again under the lock, because a colleague may have taken it up or discarded it meanwhile."""
-    permissions.require_writer(by, shelved.revision.integration)
-    integration = locks.lock_integration(shelved.revision.integration_id)
-    stored = ShelvedDraft.objects.filter(pk=shelved.pk).select_related("revision").first()
+    permissions.require_writer(by, draft_aside.revision.integration)
+    integration = locks.lock_integration(draft_aside.revision.integration_id)
+    stored = ShelvedDraft.objects.filter(pk=draft_aside.pk).select_related("revision").first()
     if stored is None:
         raise Conflict("This draft is no longer put aside.", "See what happened under Changes.")
     return integration, stored

@@ -14,22 +14,24 @@ _OWN_COLUMNS = ("name", "is_removed", "sha256", "content", "saved_at")
 _KEYS = ("id", "revision_id", "description_id")
 
 
-def store(shelved: ShelvedDraft) -> None:
+def store(draft_aside: ShelvedDraft) -> None:
     with withholding.read_originals(are_shown=False):
-        for description in Description.objects.filter(revision=shelved.revision):
+        for description in Description.objects.filter(revision=draft_aside.revision):
             columns = _read_columns(description)
             own_columns = {name: columns.pop(name) for name in _OWN_COLUMNS}
             entries = [_read_columns(entry) for entry in description.entries.order_by("pk")]
-            ShelvedDescription.objects.create(draft=shelved, other_columns=columns, entries=entries, **own_columns)
+            ShelvedDescription.objects.create(draft=draft_aside, other_columns=columns, entries=entries, **own_columns)
 
 
-def merge(shelved: ShelvedDraft, newest: Revision, sides: Mapping[str, Side]) -> tuple[dict[int, str], list[Conflict]]:
+def merge(
+    draft_aside: ShelvedDraft, newest: Revision, sides: Mapping[str, Side]
+) -> tuple[dict[int, str], list[Conflict]]:
     """Return the names of the descriptions that come back, by their keys, and those that both versions changed."""
-    assert shelved.revision.based_on is not None
-    base_hashes = descriptions.load_hashes(shelved.revision.based_on)
+    assert draft_aside.revision.based_on is not None
+    base_hashes = descriptions.load_hashes(draft_aside.revision.based_on)
     signed_hashes = descriptions.load_hashes(newest)
     names, conflicts = {}, []
-    for row in shelved.descriptions.defer("content", "other_columns", "entries").order_by("name"):
+    for row in draft_aside.descriptions.defer("content", "other_columns", "entries").order_by("name"):
         own_hash = None if row.is_removed else row.sha256
         signed_hash = signed_hashes.get(row.name)
         if signed_hash not in (base_hashes.get(row.name), own_hash):

@@ -8,7 +8,10 @@ from .revisions import Revision
 
 
 class ShelvedDraft(models.Model):
-    """Its version has the state `discarded`, which released programs know. It returns as a new version."""
+    """A draft that is put aside. The class and its columns keep the names of the released table.
+
+    Its version has the state `discarded`, which released programs know. It returns as a new version.
+    """
 
     revision = models.OneToOneField(Revision, on_delete=models.PROTECT, related_name="+")
     editor_ids = ArrayField(models.BigIntegerField())

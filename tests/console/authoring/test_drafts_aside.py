@@ -24,7 +24,15 @@ from registry.models import (
     Team,
     to_version,
 )
-from registry.services.authoring import attachments, corrections, descriptions, revisions, shelving, taking_up, uploads
+from registry.services.authoring import (
+    attachments,
+    corrections,
+    descriptions,
+    putting_aside,
+    revisions,
+    taking_up,
+    uploads,
+)
 from registry.services.notifications import review_links
 from registry.services.review import pending, reviews, submitting, threads
 from registry.services.withholding import acts
@@ -222,7 +230,7 @@ def test_files_return_and_the_urgent_change_has_none_of_them(ann, bea, sign):
 @pytest.mark.parametrize(("side", "path"), [("mine", b"/drafted"), ("theirs", b"/signed")])
 def test_a_description_that_both_changed_is_a_conflict(ann, bea, sign, side, path):
     describe(write_draft({}, bea), "/drafted", bea)
-    shelving.put_aside(load_newest(), by=bea)
+    putting_aside.put_aside(load_newest(), by=bea)
     describe(write_draft({}, ann), "/signed", ann)
     sign(submit(ann))
     take_up(bea, side)
@@ -265,7 +273,7 @@ def test_the_form_puts_aside_only_the_draft_that_it_named_and_only_if_it_succeed
 
 @pytest.mark.slow
 def test_editors_are_told_when_someone_else_discards(ann, bea):
-    shelving.put_aside(write_draft({"overview.project": "Tills"}, bea), by=bea)
+    putting_aside.put_aside(write_draft({"overview.project": "Tills"}, bea), by=bea)
     corrections.discard_draft(write_draft({"sla.rto": "PT3H"}, bea), by=ann)
     assert sign_in(ann).post(f"{find_page()}discard/", {}).status_code == 302
     assert list_notices(bea) == ["draft.discarded", "draft.can_return", "draft.discarded"]
@@ -288,7 +296,7 @@ def test_change_shows_what_the_environment_serves_and_all_that_it_gets(ann, bea,
 
 @pytest.mark.slow
 def test_text_that_was_withheld_meanwhile_does_not_return(ann, ada, bea):
-    shelving.put_aside(write_draft({"overview.purpose": "Charges Quillfeather.", TOTAL: 15_000}, bea), by=ann)
+    putting_aside.put_aside(write_draft({"overview.purpose": "Charges Quillfeather.", TOTAL: 15_000}, bea), by=ann)
     acts.withhold("Quillfeather", reason="A customer", by=ada)
     page = take_up(bea)
     assert "Withheld text is replaced" in page and "Quillfeather" not in page
@@ -310,37 +318,37 @@ def test_an_external_architect_makes_room_and_takes_up(ann, bea, sign):
 
 def test_the_only_version_is_not_put_aside(draft, ann):
     with pytest.raises(Conflict, match="only version"):
-        shelving.put_aside(draft, by=ann)
+        putting_aside.put_aside(draft, by=ann)
 
 
 def test_refusals(approved, ann, mallory, sign, monkeypatch):
     draft = write_draft({TOTAL: 14_000}, ann)
     with pytest.raises(NotAllowed):
-        shelving.put_aside(draft, by=mallory)
-    shelved = shelving.put_aside(draft, by=ann)
+        putting_aside.put_aside(draft, by=mallory)
+    draft_aside = putting_aside.put_aside(draft, by=ann)
     with pytest.raises(Conflict, match="no longer open"):
-        shelving.put_aside(draft, by=ann)
+        putting_aside.put_aside(draft, by=ann)
     second = write_draft({TOTAL: 15_000}, ann)
-    monkeypatch.setattr(shelving, "MAX_SHELVED", 1)
+    monkeypatch.setattr(putting_aside, "MAX_DRAFTS_ASIDE", 1)
     with pytest.raises(Conflict, match="too many"):
-        shelving.put_aside(second, by=ann)
+        putting_aside.put_aside(second, by=ann)
     review = submit(ann)
     with pytest.raises(Conflict, match="in review"):
-        shelving.put_aside(second, by=ann)
+        putting_aside.put_aside(second, by=ann)
 
     def refuse(message: str, seen_version: str = "1.2") -> None:
         with pytest.raises(Conflict, match=message):
-            taking_up.take_up(shelved, by=ann, seen_version=seen_version, sides={})
+            taking_up.take_up(draft_aside, by=ann, seen_version=seen_version, sides={})
 
     refuse("is open")
     sign(review)
     refuse("was approved since", "1.0")
     refuse("Both versions")
     with pytest.raises(NotAllowed):
-        taking_up.take_up(shelved, by=mallory, seen_version="1.2", sides={})
+        taking_up.take_up(draft_aside, by=mallory, seen_version="1.2", sides={})
     with pytest.raises(NotAllowed):
-        shelving.discard(shelved, by=mallory)
+        putting_aside.discard(draft_aside, by=mallory)
     Integration.objects.update(state="retired")
     refuse("retired")
-    shelving.discard(shelved, by=ann)
+    putting_aside.discard(draft_aside, by=ann)
     refuse("no longer put aside")
