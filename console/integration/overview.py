@@ -167,7 +167,7 @@ def _describe_promises(
     # An outage has its banner instead of a row, so the levels that it breaks keep theirs.
     kept_kinds = [Kind.SERVICE_LEVEL] if any(problem.is_outage for problem in problems) else []
     lines = fold(
-        promise for promise in others if shows_all or not promise.is_told_elsewhere or promise.kind in kept_kinds
+        promise for promise in others if shows_all or not promise.is_listed_elsewhere or promise.kind in kept_kinds
     )
     shared_gaps = list({promise.evidence: promise for promise in promises if promise.is_installation_wide}.values())
     # The whole installation shares the servers of alerts, so they don't show that this integration is connected.

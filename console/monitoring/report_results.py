@@ -22,7 +22,8 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     environment = choose_environment(request, list(Environment.objects.all()))
     release = releases.get_in_force(integration, environment) if environment else None
-    revision = release.revision if release else integration.in_force or integration.current
+    newest = integration.in_force or integration.current
+    revision = release.revision if release else newest
     assert revision is not None
     results = effective_results.load_version_results(to_version(revision))
     titles = effective_results.list_titles(revision.record, results)

@@ -69,12 +69,12 @@ def _build_context(request: PageRequest, environments: list[Environment], *, may
 
 def _move_into_cards(board: Board, rows: list[Row], cards: list[outage_cards.Card]) -> list[Row]:
     """Return the rows of the integrations that no outage names. The other problems of those go into its card."""
-    cards_by_integration, told_places = {}, set()
+    cards_by_integration, places_with_card = {}, set()
     for card in reversed(cards):
         for caller in card.outage.callers:
             cards_by_integration[caller.integration] = card
         for caller in (*card.outage.callers, *card.outage.elsewhere):
-            told_places.add((caller.integration, caller.environment.pk, caller.reading.contract))
+            places_with_card.add((caller.integration, caller.environment.pk, caller.reading.contract))
     remaining = []
     for row in rows:
         if row.integration is None or row.integration not in cards_by_integration:
@@ -82,7 +82,10 @@ def _move_into_cards(board: Board, rows: list[Row], cards: list[outage_cards.Car
             continue
         card, untold = cards_by_integration[row.integration], []
         for problem in row.problems:
-            if not problem.is_outage or (row.integration, problem.environment_id, problem.subject) not in told_places:
+            if (
+                not problem.is_outage
+                or (row.integration, problem.environment_id, problem.subject) not in places_with_card
+            ):
                 untold.append(problem)
         suffix = f" ({row.name})" if len(card.outage.callers) > 1 else ""
         for link in board.describe_further(untold, {card.outage.environment.pk}):

@@ -408,8 +408,8 @@ class LogBroker:
         waiting = Receipt(Evidence.WAITING, f"The consumer group {group} has not taken it, or is still working on it.")
         receipts = dict.fromkeys(unread, waiting)
         if passed := [message for message in messages if message.position and message.position not in unread]:
-            gone = Receipt(Evidence.GONE, f"It is no longer in {self.name}, so {group} may never have received it.")
-            receipts |= dict.fromkeys(self.list_dropped(passed), gone)
+            loss = Receipt(Evidence.GONE, f"It is no longer in {self.name}, so {group} may never have received it.")
+            receipts |= dict.fromkeys(self.list_dropped(passed), loss)
         return [receipts.get(message.position, TAKEN) for message in messages]
 
     def take(

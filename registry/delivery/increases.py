@@ -60,16 +60,23 @@ def advance_totals(
         totals["refused"] = max(earlier, min(counters.refused, counters.calls))
         refused = totals["refused"] - earlier
     credential_failures = totals.get("credential_failures", 0) - before.get("credential_failures", 0)
-    whole = counters.whole_calls
-    if whole is None or "has_impossible_durations" in totals:
+    whole_calls = counters.whole_calls
+    if whole_calls is None or "has_impossible_durations" in totals:
         return totals, Addition(growth, [], None, elapsed_s, refused, credential_failures)
-    reported = [counters.calls, whole.rescued, whole.cancelled, whole.own_timeouts, *whole.successes, *whole.failures]
+    reported = [
+        counters.calls,
+        whole_calls.rescued,
+        whole_calls.cancelled,
+        whole_calls.own_timeouts,
+        *whole_calls.successes,
+        *whole_calls.failures,
+    ]
     old = before.get("whole") or ([0] * len(reported) if is_fresh or not before else reported)
     totals["whole"] = list(map(max, reported, old))
     whole_growth = list(map(sub, totals["whole"], old))
-    if whole.own_timeout_ms:
-        totals["own_timeout_ms"] = whole.own_timeout_ms
-    addition = Addition(growth, whole_growth, whole, elapsed_s, refused, credential_failures)
+    if whole_calls.own_timeout_ms:
+        totals["own_timeout_ms"] = whole_calls.own_timeout_ms
+    addition = Addition(growth, whole_growth, whole_calls, elapsed_s, refused, credential_failures)
     _note_timeouts(totals, addition, int(now.timestamp()))
     return totals, addition
 
@@ -112,8 +119,8 @@ def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
         "success_latency": whole_sums[_SUCCESSES],
         "failure_latency": whole_sums[_SUCCESSES.stop :],
         "slowest_success_ms": max(addition.slowest_success_ms for addition in additions),
-        "longest_open_ms": max((whole.longest_open_ms for whole in whole_calls), default=0),
-        "own_timeout_ms": min(filter(None, (whole.own_timeout_ms for whole in whole_calls)), default=None),
+        "longest_open_ms": max((counts.longest_open_ms for counts in whole_calls), default=0),
+        "own_timeout_ms": min(filter(None, (counts.own_timeout_ms for counts in whole_calls)), default=None),
         "recent": math.ceil(sum(_count_recent_attempts(addition, interval_s) for addition in additions)),
         "minutes": max(1, *(int(addition.elapsed_s // 60) for addition in additions)),
     }

@@ -85,8 +85,8 @@ def add(cursor: Any, additions: Mapping[NameKey, list[Addition]], now: datetime,
         names[row[:2]].add(NameKey(*row))
     admitted = {}
     for key in sorted(additions):
-        known = names[key[:2]]
-        if key in known or len(known) < MAX_NAMES:
-            known.add(key)
+        stored_names = names[key[:2]]
+        if key in stored_names or len(stored_names) < MAX_NAMES:
+            stored_names.add(key)
             admitted[key] = additions[key]
     cursor.execute(_ADD_TO_DAY, totals.build_parameters(admitted, NameKey._fields, now, interval_s))

@@ -22,19 +22,19 @@ logger = logging.getLogger(__name__)
 def keep_open(notices: Iterable[Notice]) -> list[Notice]:
     """Drop finished requests, and all but the newest of those that ask for the same. News stays."""
     list_tasks_once = cache(_list_tasks)
-    kept: dict[object, Notice] = {}
+    notices_by_request: dict[object, Notice] = {}
     for notice in sorted(notices, key=lambda notice: notice.pk):
         if notice.kind.startswith("task."):
             tasks = list_tasks_once(notice.person)
             # An outage's task leads to its worst caller, who can change.
             if tasks is None or (notice.kind, "" if notice.kind == "task.outage" else notice.url) in tasks:
-                kept[notice.person_id, notice.kind, notice.url, notice.title] = notice
+                notices_by_request[notice.person_id, notice.kind, notice.url, notice.title] = notice
         elif (waiting := _select_waiting(notice)) is None:
-            kept[notice.pk] = notice
+            notices_by_request[notice.pk] = notice
         elif waiting.exists():
             request = "sign" if notice.kind in SIGN_REQUESTS else notice.title
-            kept[notice.person_id, request, urlsplit(notice.url).path] = notice
-    return list(kept.values())
+            notices_by_request[notice.person_id, request, urlsplit(notice.url).path] = notice
+    return list(notices_by_request.values())
 
 
 def _list_tasks(person: Person) -> set[tuple[str, str]] | None:

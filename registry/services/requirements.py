@@ -106,9 +106,11 @@ def decide_requirement(
     return requirement
 
 
-def _shorten(usual: dict[str, Any], submission: Submission, *, needs_claim: bool) -> dict[str, Any]:
+def _shorten(full_requirement: dict[str, Any], submission: Submission, *, needs_claim: bool) -> dict[str, Any]:
     requirement = {"rule": "", "is_wording": True, "minimums": dict(SHORT_MINIMUMS)}
-    requirement |= {name: usual[name] for name in ("threads_block", "is_from_console") if name in usual}
+    requirement |= {
+        name: full_requirement[name] for name in ("threads_block", "is_from_console") if name in full_requirement
+    }
     if needs_claim:
         requirement |= {"rewords_terms": True, "claims_same_meaning": submission == Submission.WITH_SAME_MEANING}
     return requirement

@@ -254,7 +254,8 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
     masked_failure = conventions.read_cause(source, payload, mask) if mask else failure
     root = failure_headers.find_root_error(masked_failure.stack)
     is_task = payload.encodings.endswith(celery_tasks.LABEL) or "Dramatiq" in failure.families
-    task = (payload.type_name or failure.event_type) if is_task else ""
+    type_name = payload.type_name or failure.event_type
+    task = type_name if is_task else ""
     # A word that a host or consumer shares with a masked value by chance must not make it another cause.
     redact_whole = partial(mask.values.redact, with_parts=False)
     key = failure_headers.compute_group_key(failure, task=task, redact=redact_whole, redact_parts=mask.redact)

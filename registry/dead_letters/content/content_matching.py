@@ -68,8 +68,8 @@ class ContentMatcher:
             return False
         masked_fields = mask.apply(fields)
         # A line that was copied from the message's page has other white space than the body.
-        shown = exact_json.dump(masked_fields, indent=0).casefold() if '"' in self.text else ""
-        return " ".join(self.text.split()) in " ".join(shown.split()) or self._matches_fields(masked_fields, ())
+        page_text = exact_json.dump(masked_fields, indent=0).casefold() if '"' in self.text else ""
+        return " ".join(self.text.split()) in " ".join(page_text.split()) or self._matches_fields(masked_fields, ())
 
     def _matches_fields(self, node: Any, path: tuple[str, ...]) -> bool:
         if isinstance(node, dict):

@@ -34,7 +34,9 @@ class Term:
         """What is looked for anywhere in a message, or ""."""
         if self.may_be_text:
             return f"{self.field}:{self.value}"
-        return "" if self.field else self.value or ""
+        if self.field:
+            return ""
+        return self.value or ""
 
     def __str__(self) -> str:
         if self.text:

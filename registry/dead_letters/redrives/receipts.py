@@ -41,14 +41,16 @@ class ReceiptRequest:
         if TAKEN not in receipts:
             return receipts
         objection = self._find_objection(list(receipts_by_group))
-        return [objection or receipt if receipt == TAKEN else receipt for receipt in receipts]
+        return [objection if objection and receipt == TAKEN else receipt for receipt in receipts]
 
     def _ask_groups(self) -> dict[str, list[Receipt]]:
         """Ask the group that failed. If that is unknown, ask the design's groups, or else all of the broker's."""
         designed_groups = self.route.consumer_groups
         if self.route.kind == places.EXCHANGE:
             is_queue = self.origin and ":" not in self.origin
-            return self._ask([self.origin] if is_queue else designed_groups or [""])
+            if is_queue:
+                return self._ask([self.origin])
+            return self._ask(designed_groups or [""])
         if Mode.CONSUME in self.client.modes:
             return self._ask([""])
         if own_groups := self._filter_own(designed_groups):

@@ -194,7 +194,8 @@ class Api:
         is_shared = any(own.provider_limit_is_shared for own in limits)
         is_over = False
         for rate, own in zip(rates, limits, strict=True):
-            counted_rate = total if is_shared else rate or 0
+            own_rate = rate or 0
+            counted_rate = total if is_shared else own_rate
             if own.provider_requests_per_minute and counted_rate > own.provider_requests_per_minute:
                 is_over = True
         return Load(
@@ -269,7 +270,7 @@ def _add_statement(fact: Fact, value: Any, use: Use) -> None:
     elif fact.path.endswith("type"):
         text = labels.format_choice(value)
     key = (fact.is_code and hash_schema(text)) or documents.hash_plain(text.rstrip("/"))
-    variant = next((known for known in fact.variants if known.key == key), None)
+    variant = next((variant for variant in fact.variants if variant.key == key), None)
     if variant is None:
         variant = Variant(key, value, text)
         fact.variants.append(variant)

@@ -219,7 +219,9 @@ def _find_format(kind: str, text: str) -> str:
     if kind == "date":
         return text
     name, _, form = text.partition(":")
-    return form if "%" in form else _to_strftime(form or name) or _PLACEHOLDER_FORMATS.get(name.lower(), "")
+    if "%" in form:
+        return form
+    return _to_strftime(form or name) or _PLACEHOLDER_FORMATS.get(name.lower(), "")
 
 
 def get_extension(pattern: str) -> str:

@@ -67,8 +67,8 @@ def _list_days(match: re.Match[str]) -> list[str]:
 def _ask_for_calendar(timetable: Timetable) -> Iterator[Question]:
     timing, calendar = timetable.timing, timetable.schedule.calendar
     if timetable.obstacle == Obstacle.NO_CALENDAR:
-        usual = _BRITISH if timetable.run_zone.key == "Europe/London" else ("TARGET2", "GB-ENG", "US")
-        yield _ask("Whose holidays? Choose, or type another holiday calendar.", "holiday_calendar", usual)
+        calendars = _BRITISH if timetable.run_zone.key == "Europe/London" else ("TARGET2", "GB-ENG", "US")
+        yield _ask("Whose holidays? Choose, or type another holiday calendar.", "holiday_calendar", calendars)
     elif calendar == "GB":
         yield _ask("GB only has the holidays that all its parts share. Which part?", "holiday_calendar", _BRITISH)
     elif calendar and not timetable.schedule.skips_holidays:

@@ -96,7 +96,9 @@ def _is_called_differently(old: Operation, new: Operation) -> bool:
 
 
 def _format_call(operation: Operation) -> str:
-    return _format_route(operation) if operation.path else operation.graphql_title or _format_route(operation)
+    if operation.graphql_title and not operation.path:
+        return operation.graphql_title
+    return _format_route(operation)
 
 
 def _format_route(operation: Operation) -> str:

@@ -55,7 +55,7 @@ def build_call(contract: Contract, operation: Operation, own_policy: OperationPo
         answer = True
     return Call(
         protocol=contract.protocol,
-        method="POST" if contract.protocol == "grpc" else operation.method or "POST",
+        method=operation.method if operation.method and contract.protocol != "grpc" else "POST",
         contract=contract.idempotent,
         operation=answer,
         has_key=contract.idempotency_header is not None,

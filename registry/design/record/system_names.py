@@ -73,8 +73,10 @@ class SystemNames:
         return self._find_spelled(list_spellings(name)) or self._slugs_by_service.get(name, "")
 
     def to_slug_or_text(self, name: str | None) -> str:
-        """A name that matches no system stands for itself."""
-        return (self.find(name) or name) if name else ""
+        """Return the slug of the system with this name. A name that matches no system stands for itself."""
+        if not name:
+            return ""
+        return self.find(name) or name
 
     def find_for_group(self, group: str) -> str:
         """Within a record, a part of the group's name is enough: prod.payment.refunds for payment-service."""

@@ -43,5 +43,6 @@ def name_inhibitor(inhibitions: Iterable[Inhibition], labels: Labels) -> str:
             continue
         for source in inhibition.firing:
             if inhibition.holds_back(labels, by=source):
-                return "a test alert" if source[TEST_LABEL] else source["alertname"] or "another alert"
+                name = source["alertname"] or "another alert"
+                return "a test alert" if source[TEST_LABEL] else name
     return ""

@@ -44,10 +44,10 @@ def _normalize(heading: str) -> str:
     """Field Length and Start Position mean the same as Length and Start."""
     text = re.sub(r"\([^()]*\)", "", unicodedata.normalize("NFKC", heading).lower()).replace("#", "no")
     text = re.sub(r"[\W_]", "", text).replace("positions", "position")
-    known = " ".join(HEADINGS.values()).split()
+    heading_words = " ".join(HEADINGS.values()).split()
     for qualifier in ("", *_QUALIFIERS):
         for candidate in (text.removeprefix(qualifier), text.removesuffix(qualifier)):
-            if candidate in known:
+            if candidate in heading_words:
                 return candidate
     return text
 
@@ -56,8 +56,8 @@ def recognize(headings: Row, rows_below: Sequence[Row]) -> list[str]:
     words = list(map(_normalize, headings))
     roles = []
     for index, word in enumerate(words):
-        unfit_role = "name" if _holds_numbers(index, rows_below) else SKIP
-        fitting_roles = [role for role, known in HEADINGS.items() if word in known.split() and role != unfit_role]
+        excluded_role = "name" if _holds_numbers(index, rows_below) else SKIP
+        fitting_roles = [role for role, words in HEADINGS.items() if word in words.split() and role != excluded_role]
         roles.append(fitting_roles[-1] if fitting_roles else "")
     if roles.count(SKIP) > 1:
         roles = ["" if role == SKIP else role for role in roles]

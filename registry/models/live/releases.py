@@ -105,7 +105,9 @@ class Release(models.Model):
     @property
     def patch(self) -> dict[str, Any] | None:
         """The values of the override that the body contains."""
-        return (self.override_patch or self.override.patch) if self.override else None
+        if self.override is None:
+            return None
+        return self.override_patch or self.override.patch
 
     @property
     def is_extension(self) -> bool:

@@ -84,9 +84,10 @@ def change_group(name: str, *, added: Collection[str], removed: Collection[str],
     group, is_new = Group.objects.get_or_create(name=clean_line("name", name, max_length=150))
     locks.lock_people(group.user_set.values_list("pk", flat=True))
     before = _describe_group(group)
-    known = {*select_useful_permissions().values_list("codename", flat=True), *before["permissions"]}
-    if unknown := {*added, *removed} - known:
-        raise Invalid([Problem("permission", f"{min(unknown)} is unknown", f"Choose from {', '.join(sorted(known))}.")])
+    codenames = {*select_useful_permissions().values_list("codename", flat=True), *before["permissions"]}
+    if unknown := {*added, *removed} - codenames:
+        fix = f"Choose from {', '.join(sorted(codenames))}."
+        raise Invalid([Problem("permission", f"{min(unknown)} is unknown", fix)])
     if new_name:
         group.name = clean_line("rename", new_name, max_length=150)
         if Group.objects.filter(name=group.name).exclude(pk=group.pk).exists():

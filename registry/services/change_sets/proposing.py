@@ -38,7 +38,7 @@ def change_fact(provider: str, *, api: str, route: str, path: str, variant: str,
             provided.uses,
             by,
         )
-    agreed = next((known for known in fact.variants if known.key == variant), None)
+    agreed = next((candidate for candidate in fact.variants if candidate.key == variant), None)
     if agreed is None:
         raise Conflict(*CHANGED)
     uses = []

@@ -363,14 +363,19 @@ def _add_minutes(callers: list[Caller]) -> None:
 
 def _add_contacts(outages: list[Outage]) -> None:
     callers = [outage.callers[0] for outage in outages]
-    revision_ids = [
-        caller.release.revision_id if caller.release else caller.integration.in_force_id or 0 for caller in callers
-    ]
+    revision_ids = [_get_revision_id(caller) for caller in callers]
     addresses = {
         (party.revision_id, party.system_slug): party.address for party in contacts.list_contacts(revision_ids)
     }
     for outage, revision_id in zip(outages, revision_ids, strict=True):
         outage.contact = addresses.get((revision_id, outage.system.slug)) or contacts.find_address(outage.system)
+
+
+def _get_revision_id(caller: Caller) -> int:
+    """Return the key of the live version, or else of the approved one. 0 if there is neither."""
+    if caller.release:
+        return caller.release.revision_id
+    return caller.integration.in_force_id or 0
 
 
 def _add_changes(outages: list[Outage]) -> None:

@@ -15,9 +15,9 @@ EVERY_TEAM = ""
 
 def announce(approved: Revision, previous: Revision | None) -> None:
     """The first approval tells all teams, also those whose own record is still in review or was left out."""
-    known = _index_deprecations(previous.record) if previous else {}
+    earlier_deprecations = _index_deprecations(previous.record) if previous else {}
     for key, (contract, deprecation) in _index_deprecations(approved.record).items():
-        if key in known:
+        if key in earlier_deprecations:
             continue
         provider, route, sunset = key
         subject: dict[str, Any] = {"provider_slug": provider, "route": route, "sunset": sunset}

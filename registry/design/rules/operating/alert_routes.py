@@ -84,8 +84,8 @@ def check_listed_alert_unknown(scope: Scope[Monitoring]) -> RuleResults:
     for path, route in _list_routes(scope.part):
         unknown = [f"“{key}”" for key in route.alerts if key not in keys]
         if unknown and route.alerts != (NO_ALERTS,):
-            known = [key for key in route.alerts if key in keys]
-            repair = set_value("List only alerts that exist", f"{path}.alerts", known or [NO_ALERTS])
+            existing_keys = [key for key in route.alerts if key in keys]
+            repair = set_value("List only alerts that exist", f"{path}.alerts", existing_keys or [NO_ALERTS])
             message = f"The record has no alert for {_join_first(unknown)}."
             yield f"{path}.alerts", message, "Tick the route's alerts again, or complete the metric.", repair
 

@@ -351,7 +351,7 @@ class _AsyncApiReader:
         if key and kind == "topic":
             key = re.sub(r"(?<![^.])\{[^{}.]*\}(?![^.])", "*", key)
         definition = {"exchange": exchange, "exchange_type": kind, "routing_key": key}
-        self._drop_unfit_routing(definition, channel)
+        self._drop_unusable_routing(definition, channel)
         target = f"contracts[{name}]"
         self.report.note_taken(
             (*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}"
@@ -367,7 +367,7 @@ class _AsyncApiReader:
         servers = self.get_channel_servers(channel) if self.options.ticked_lines is not None else {}
         return {name: server for name, server in servers.items() if server.get("protocol") in ("amqp", "amqps")}
 
-    def _drop_unfit_routing(self, definition: dict[str, Any], channel: Channel) -> None:
+    def _drop_unusable_routing(self, definition: dict[str, Any], channel: Channel) -> None:
         """Every channel has an address, also where the exchange can't use it as a routing key."""
         for setting in ("routing_key", "exchange_type"):
             problem = next(routing.find_problems(Definition.model_construct(**definition)), None)

@@ -92,7 +92,9 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     if options.only:
         reader.report.note_skipped((), "The text outside the selected headings is not imported.")
     imported = reader.finish(chapters.count_words(parts, lines))
-    title = options.only[0] if len(options.only) == 1 else imported.title or name
+    title = imported.title or name
+    if len(options.only) == 1:
+        title = options.only[0]
     contract, *others = imported.document.get("contracts") or [{"name": to_slug(title) or "api"}]
     # With several contracts, it isn't known which one a line is about.
     suggestions = () if others else find_suggestions(selected, reader.taken_lines, contract.get("name"))

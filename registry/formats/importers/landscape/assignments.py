@@ -37,16 +37,16 @@ class Assignments:
         options: Mapping[str, str],
         samples: Iterable[str],
         *,
-        usual: str = "",
+        default: str = "",
         scope: str = "",
     ) -> str:
-        """Return the answer, or `usual` without one. `scope` identifies a column, whatever its heading is."""
+        """Return the answer, or `default` without one. `scope` identifies a column, whatever its heading is."""
         if self.answers is None:
-            return usual
+            return default
         key = hashlib.sha256(ascii((subject, scope or text.casefold())).encode()).hexdigest()[:12]
-        answer = self.answers.get(key, usual)
+        answer = self.answers.get(key, default)
         if answer not in options:
-            answer = usual
+            answer = default
         if key in self.questions or len(self.questions) < MAX_QUESTIONS:
             question = self.questions.setdefault(key, Question(key, subject, text, options, answer))
             texts = [*question.samples, *filter(None, samples)]

@@ -90,7 +90,7 @@ def _ask_for_meanings(
         if is_guessed:
             guesses[index] = "protocol"
         scope = f"{place} {index}"
-        meanings.append(landscape.assignments.ask(COLUMN, heading, options, cells, usual=guesses[index], scope=scope))
+        meanings.append(landscape.assignments.ask(COLUMN, heading, options, cells, default=guesses[index], scope=scope))
         if is_guessed and meanings[-1] == "protocol":
             landscape.has_guessed_protocol = True
             landscape.note(place, f"The column “{to_line(heading, 60)}” is read as the protocol.")

@@ -86,8 +86,8 @@ def _ask_about_first_row(place: FilePosition, cells: list[str], landscape: Lands
     has_value = any(match_choice(cell, spellings.PROTOCOLS) for cell in cells)
     if not landscape.assignments.can_ask or score_header(cells) > min(1 + has_value, len(cells) - 1):
         return "header"
-    usual = "header" if score_header(cells) and not has_value else ""
-    return landscape.assignments.ask(FIRST_ROW, str(place), FIRST_ROW_OPTIONS, cells, usual=usual)
+    default = "header" if score_header(cells) and not has_value else ""
+    return landscape.assignments.ask(FIRST_ROW, str(place), FIRST_ROW_OPTIONS, cells, default=default)
 
 
 def _list_remarks(row: Row) -> list[str]:

@@ -43,7 +43,9 @@ class Folder:
             refuse("is an Office document, but not one of Word", fix)
         folder = cls(files)
         folder.is_upload = True
-        folder.archive_name = (filename or None) if is_archive else ""
+        folder.archive_name = ""
+        if is_archive:
+            folder.archive_name = filename or None
         return folder
 
     def has(self, path: str) -> bool:

@@ -98,11 +98,14 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
         )
         if history is None:
             return current
+        patch = None
+        if override:
+            patch = history.last.override_patch or override.patch
         return replace(
             current,
             release_number=history.last.number,
             revision=revisions[history.last.revision],
-            patch=(history.last.override_patch or override.patch) if override else None,
+            patch=patch,
             ever_served=history.ever_served,
             rollbacks=history.list_rollbacks(revisions),
         )

@@ -50,7 +50,9 @@ def plan_waiting_schedule(state: State, environment: Environment) -> list[Ending
     """Return what the pending schedule would end early. Its obstacles are ignored, since they may be gone by then."""
     current = state.environments[environment.pk]
     schedule, override, rollout = current.schedule, current.override, current.rollout
-    ends_at = override.expires_at if override else rollout and rollout.due_at
+    ends_at = rollout.due_at if rollout else None
+    if override:
+        ends_at = override.expires_at
     if not (schedule and schedule.due_at and ends_at and schedule.due_at < ends_at):
         return []
     step = Step(action=Action.RUN_SCHEDULE, environment=environment)

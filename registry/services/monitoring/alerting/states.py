@@ -111,7 +111,8 @@ def _list_routings(
             routing = check_routing(seen.labels, signed, evidence, now)
             if seen.ended_at is None:
                 is_firing = True
-                inhibited_by = (routing.inhibited_by or "another alert") if seen.is_inhibited else ""
+                inhibitor = routing.inhibited_by or "another alert"
+                inhibited_by = inhibitor if seen.is_inhibited else ""
                 silenced_until = seen.silenced_until or routing.silenced_until
                 yield replace(routing, silenced_until=silenced_until, inhibited_by=inhibited_by)
             elif routing.silenced_until:

@@ -48,7 +48,9 @@ def _read_step(server: TelemetryServer) -> bool:
                 return False
             reading.store_summaries(locked_server, step)
             # Data may begin anywhere in its first step.
-            complete_s = (past.get("complete_s") or end_s) if step.is_complete else None
+            complete_s = None
+            if step.is_complete:
+                complete_s = past.get("complete_s") or end_s
             progress = {"step": number + 1, "percent": 100 * (number + 1) // len(STEPS), "complete_s": complete_s}
             server.past = {"until": past["until"], **progress} if number + 1 < len(STEPS) else {}
             since = locked_server.complete_since

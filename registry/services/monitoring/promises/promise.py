@@ -63,7 +63,7 @@ class Promise:
     """The contract or topic, if it is about only one."""
     since: datetime | None = None
     is_broken: bool = False
-    is_told_elsewhere: bool = False
+    is_listed_elsewhere: bool = False
     """Whether its cause is a problem of its own, such as an override."""
     is_installation_wide: bool = False
     """Whether the gap is a connection that all records lack, so that lists say it once."""
@@ -74,4 +74,4 @@ class Promise:
 
     @property
     def is_problem(self) -> bool:
-        return not self.is_told_elsewhere and (self.state == State.FAILS or bool(self.title))
+        return not self.is_listed_elsewhere and (self.state == State.FAILS or bool(self.title))

@@ -35,7 +35,7 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
         level = Decimal(getattr(sla, name))
         if reading := _find_failing_reading(name, level, evidence):
             text = f"{reading.sentence} {reading.period}"
-            yield promise(State.FAILS, text, charts, reading.source, reading.ends_at, is_told_elsewhere=True)
+            yield promise(State.FAILS, text, charts, reading.source, reading.ends_at, is_listed_elsewhere=True)
         elif achievement:
             state, text = _judge(name, level, evidence, achievement, now)
             if state == State.HOLDS and (doubt := _explain_doubt(name, evidence, now)):
@@ -48,7 +48,7 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
                 achievement.source,
                 achievement.sampled_at,
                 title=TITLES[kind] if state == State.FAILS else "",
-                is_told_elsewhere=state == State.FAILS and any(entry.kind == kind for entry in evidence.differences),
+                is_listed_elsewhere=state == State.FAILS and any(entry.kind == kind for entry in evidence.differences),
             )
         elif not any(contract.traits.is_call for contract in record.contracts):
             yield promise(

@@ -49,7 +49,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         yield reported(State.NOT_KNOWN, SILENT, title=SILENT, since=evidence.reported_at)
     elif release.override_id:
         step, text = Step("See the override", details.path), "An override replaces signed values"
-        yield promise(State.FAILS, text, step, "Release", release.released_at, is_told_elsewhere=True)
+        yield promise(State.FAILS, text, step, "Release", release.released_at, is_listed_elsewhere=True)
     elif drift:
         step = Step("See the calls", f"{evidence.build_path('integration')}&show=observed#observed")
         yield promise(
@@ -58,7 +58,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
             step,
             "Telemetry",
             drift.started_at,
-            is_told_elsewhere=True,
+            is_listed_elsewhere=True,
         )
     elif not evidence.uptake.total:
         step = Step("Connect a service", evidence.build_path("connect"))

@@ -51,7 +51,9 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
     if difference := next(differences.compare_topic(topic, actual, queue, actual.consumer_groups or ()), None):
         is_listed = any((entry.kind, entry.subject) == (difference.kind, topic.name) for entry in evidence.differences)
         title = f"The topic {topic.name} isn't as signed"
-        return read(State.FAILS, f"{difference.title}: {difference.observed}", title=title, is_told_elsewhere=is_listed)
+        return read(
+            State.FAILS, f"{difference.title}: {difference.observed}", title=title, is_listed_elsewhere=is_listed
+        )
     if unreported := differences.list_unreported(topic, actual, queue):
         return read(State.NOT_KNOWN, f"It exists, but the broker doesn't report its {join_words(unreported)}")
     return read(State.HOLDS, "")
@@ -70,7 +72,7 @@ def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
     read = partial(promise, step=details, source=f"Broker {source.broker.slug}", observed_at=source.looked_at)
     if condition := queues.judge_queue(vars(source)["queue"], now):
         is_own = source.integration_id == evidence.release.integration_id
-        return read(condition.state, condition.title, title=condition.title, is_told_elsewhere=is_own)
+        return read(condition.state, condition.title, title=condition.title, is_listed_elsewhere=is_own)
     if source.looked_at is None or vars(source)["queue"]["waiting"] is None:
         return read(State.NOT_KNOWN, "Its messages haven't been counted yet")
     return read(State.HOLDS, "")
