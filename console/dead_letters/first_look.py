@@ -72,7 +72,7 @@ class QueueForm(forms.Form):
         self.order_fields(self.field_order)
 
     def to_arguments(self) -> dict[str, Any]:
-        """A typed name comes before the chosen one."""
+        """Return the queue and its masks. A typed name comes before the chosen one."""
         kind, _, name = self.cleaned_data["listed"].partition(":")
         typed_name, typed_kind = self.cleaned_data["place"], self.cleaned_data.get("place_kind", "")
         if typed_name:

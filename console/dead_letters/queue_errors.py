@@ -65,7 +65,10 @@ def build_bars(source: DeadLetterSource, sample: list[DeadLetter], filters: Lett
 
 
 def _choose_example(letter: DeadLetter, group: DeadLetterGroup) -> str:
-    """If a library wrapped the exception, only the group has the text of the root cause."""
+    """Return the text that shows the cause best.
+
+    If a library wrapped the exception, only the group has the text of the root cause.
+    """
     if group.root_class not in ("", letter.error_class):
         return group.example or letter.message
     return letter.message or group.example

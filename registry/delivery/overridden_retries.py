@@ -26,7 +26,7 @@ class ListChange(NamedTuple):
 
 
 def list_changes(before: DesignRecord, overlay: OverriddenRecord) -> list[ListChange]:
-    """`before` has the policies of the override's environment."""
+    """Describe each list that the override sets. `before` has the policies of the override's environment."""
     changes = []
     for old, new in zip(before.contracts, overlay.record.contracts, strict=True):
         for operation, parts in _iter_parts(overlay.patch["contracts"].get(new.name, {})):

@@ -87,7 +87,7 @@ class LongerTimeout(Change):
     old_ms: int
 
     def describe_effect(self, counted: CountedCalls) -> str:
-        """The counts don't say which of the signed timeouts an attempt hit."""
+        """Say what the change would have done. The counts don't say which of the signed timeouts an attempt hit."""
         if counted.own_timeout_ms and counted.own_timeout_ms <= self.old_ms:
             own = f"the service's own timeout was {format_ms(counted.own_timeout_ms)}"
             return f"{counted.span}, {own}. Calls that hit it won't benefit from a longer signed timeout."

@@ -72,7 +72,7 @@ def _read_tokens(text: str) -> list[Token]:
 
 
 def _join_pairs(tokens: list[Token]) -> list[Token]:
-    """Within a sentence, `tenant: nordic` remains two words."""
+    """Read a label and its value as one condition. Within a sentence, `tenant: nordic` remains two words."""
     joined_tokens: list[Token] = []
     for _, group in groupby(tokens, key=lambda token: token.kind in (Kind.WORD, Kind.PHRASE)):
         run = list(group)
@@ -82,7 +82,10 @@ def _join_pairs(tokens: list[Token]) -> list[Token]:
 
 
 def _interpret_word(before: Token, word: Token, after: Token) -> Token:
-    """Errors say "not found" and "null or empty". In lower case, these are only operators beside a condition."""
+    """Decide whether a word is an operator.
+
+    Errors say "not found" and "null or empty". In lower case, these are only operators beside a condition.
+    """
     name = word.text.lower()
     precedes_condition = after.kind in _CONDITION_STARTS
     follows_condition = before.kind in (Kind.CONDITION, Kind.CLOSE)

@@ -98,7 +98,7 @@ def _strip_row(pointer: str) -> str:
 
 
 def _add_order(copy: Copy, change: Change, before: DesignRecord, after: DesignRecord, target: DesignRecord) -> None:
-    """The other edits append new rows. A row is known here by its index after those edits."""
+    """Copy a change of order. The other edits append new rows. A row is known here by its index after those edits."""
     path = _translate(change, before, target)
     if path is None or change.spec is None:
         return

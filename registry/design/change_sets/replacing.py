@@ -15,7 +15,10 @@ from .edits import ASKED, DoesNotFit, Edit, apply_edits
 def replace_system(
     record: DesignRecord, names: SystemNames, old_slug: str, party: Mapping[str, str], *, asks_for_groups: bool
 ) -> Copy:
-    """The addresses of the old system are asked for again, so that none of them stays unnoticed."""
+    """Return the edits that replace a system.
+
+    The addresses of the old system are asked for again, so that none of them stays unnoticed.
+    """
     new_slug = party["system"]
     copy = Copy(_replace_party(record, old_slug, party))
     copy.edits += _iter_renames(apply_edits(record, copy.edits), record, names, {old_slug: new_slug})
@@ -48,7 +51,10 @@ def _replace_party(record: DesignRecord, old_slug: str, party: Mapping[str, str]
 def _iter_renames(
     followed: DesignRecord, record: DesignRecord, names: SystemNames, new_slugs: Mapping[str, str]
 ) -> Iterator[Edit]:
-    """`followed` has the names that follow the party by themselves."""
+    """Yield an edit for each other place that names the system.
+
+    `followed` has the names that follow the party by themselves.
+    """
     renamed = rename_systems(record, names, new_slugs)
     references = [name for name in names.references if name.section != "parties" and names.identify(name) in new_slugs]
     for pointer in dict.fromkeys(reference.pointer for reference in references):
@@ -58,7 +64,10 @@ def _iter_renames(
 
 
 def _offer_addresses_behind(copy: Copy, record: DesignRecord, names: SystemNames, middleware: str) -> None:
-    """A record doesn't say whether an address is the provider's own, or the gateway's."""
+    """Offer the addresses of contracts that pass the middleware for editing.
+
+    A record doesn't say whether an address is the provider's own, or the gateway's.
+    """
     passing = [
         name for name in names.references if (name.meaning.names_system, name.text) == ("middleware", middleware)
     ]

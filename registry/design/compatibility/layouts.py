@@ -20,7 +20,10 @@ class Difference(NamedTuple):
 
 
 def compare_layouts(old_columns: Sequence[Column], new_columns: Sequence[Column]) -> Iterator[Difference]:
-    """A field that takes the place of a filler is no difference, and neither is the order of the rows."""
+    """Compare two layouts of a fixed-width file.
+
+    A field that takes the place of a filler is no difference, and neither is the order of the rows.
+    """
     old_records = {record.name: record for record in list_records(old_columns)}
     new_records = {record.name: record for record in list_records(new_columns)}
     added = [record for name, record in new_records.items() if name not in old_records]

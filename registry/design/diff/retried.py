@@ -26,7 +26,7 @@ def list_retry_changes(old: DesignRecord | None, new: DesignRecord) -> list[str]
 
 
 def _compare(old: Contract, new: Contract) -> Iterator[str]:
-    """An environment or an operation only gets a sentence if it differs from its contract."""
+    """Say what is retried now. An environment or an operation only gets a sentence if it differs from its contract."""
     common = None
     for subject, before, after in _pair_retries(old, new):
         texts = describe_retried(old, before), describe_retried(new, after)

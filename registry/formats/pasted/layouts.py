@@ -61,7 +61,10 @@ class _Section:
 
 
 def parse_layout(table: Table) -> PastedLayout:
-    """Raises UnclearTable, also for a cell that can't be read: its column may hold something else than it seemed to."""
+    """Read a layout from pasted rows.
+
+    Raises UnclearTable, also for a cell that can't be read: its column may hold something else than it seemed to.
+    """
     if "name" not in table.roles or {row[table.roles.index("name")] for row in table.body} == {""}:
         raise table.ask("Choose the column with the names of the fields.")
     if {"start", "offset"} <= set(table.roles) or {"end", "next_start"} <= set(table.roles):
@@ -129,7 +132,7 @@ class _Reader:
         return len(texts) == 1 and not _NUMBER.fullmatch(texts[0]) and not continues_description
 
     def _take_headings(self, index: int, row: Row) -> bool:
-        """A further record type may have other columns than the first."""
+        """Take a row as headings, if it is one. A further record type may have other columns than the first."""
         roles = recognize(row, self.table.rows[index + 1 : index + 1 + SHOWN_ROWS])
         if "name" not in roles or not POSITIONS.intersection(roles):
             return False
@@ -147,7 +150,10 @@ class _Reader:
         return self.table.choose_for_row(index, options)
 
     def _is_field(self, index: int, cells: dict[str, str], positions: dict[str, str]) -> bool:
-        """A row may also be a second row of headings or, in a sheet without headings, a date above the fields."""
+        """Whether a row describes a field.
+
+        A row may also be a second row of headings or, in a sheet without headings, a date above the fields.
+        """
         has_only_words = not re.search(r"\d", "".join(self.table.rows[index]))
         is_sparse = not cells["name"] or 2 * count_filled(self.table.rows[index]) <= len(self.roles)
         if has_only_words or (is_sparse and not self.sections and not self.body_start):
@@ -215,14 +221,20 @@ class _Reader:
         return 1 if self.titles and (end < start or self._list_record_titles(is_decisive=True)) else start
 
     def _list_record_titles(self, *, is_decisive: bool) -> list[str]:
-        """In a sheet without starts, the titles decide the positions. So the person says what an unknown one is."""
+        """Return the titles that begin a record type.
+
+        In a sheet without starts, the titles decide the positions. So the person says what an unknown one is.
+        """
         titles = [title for title in self.titles.values() if _RECORD_TITLE.search(title)]
         if not is_decisive or (titles and _PLAIN_TITLE.fullmatch(titles[-1])):
             return titles
         return [title for index, title in self.titles.items() if self._choose(index, _TITLE_OR_NOT) == "title"]
 
     def _read_texts(self, row: Row, cells: dict[str, str]) -> dict[str, Any]:
-        """A word that is neither yes nor no goes to the description, with its heading."""
+        """Read a field's texts and flags.
+
+        A word that is neither yes nor no goes to the description, with its heading.
+        """
         plain: dict[str, Any] = {role: cells[role] for role in ("record_type", "name", "type") if role in cells}
         roles = list(self.roles)
         for role in cells.keys() & {"required", "filler"}:
@@ -243,7 +255,10 @@ class _Reader:
         return plain
 
     def _add(self, plain: dict[str, Any]) -> None:
-        """A title names a record type unless the positions run on. An empty cell continues the type above it."""
+        """Add a field to its record type.
+
+        A title names a record type unless the positions run on. An empty cell continues the type above it.
+        """
         last = self.sections[-1] if self.sections else None
         start, own_type = plain["start"], plain.get("record_type")
         titles = list(self.titles.values())
@@ -282,7 +297,10 @@ class _Reader:
         return layout
 
     def describe_doubt(self) -> str:
-        """A known heading can mislead: Position may only number the fields, and an end may be the next start."""
+        """Say why the columns may be misread.
+
+        A known heading can mislead: Position may only number the fields, and an end may be the next start.
+        """
         fields = self.layout.fields
         if fields and not any(plain["length"] for plain in fields):
             return "No column has the ends or the lengths."

@@ -101,7 +101,7 @@ def find_obstacle(integration: Integration) -> Conflict | None:
 
 
 def merge_draft(draft_aside: ShelvedDraft, newest: Revision, sides: Mapping[str, merge.Side]) -> MergedDraft:
-    """A conflict without a side keeps the signed value."""
+    """Apply the draft's changes to the approved version. A conflict without a side keeps the signed value."""
     base = draft_aside.revision.based_on
     assert base is not None
     merged = merge.merge(base.record, draft_aside.revision.record, newest.record, take=sides)
@@ -146,7 +146,10 @@ def _list_losses(base: DesignRecord, signed: DesignRecord, record: DesignRecord)
 
 
 def _remove_withheld_text(record: DesignRecord) -> DesignRecord:
-    """No draft may hold withheld text, and nobody could correct this one while it was put aside."""
+    """Take withheld text out.
+
+    No draft may hold withheld text, and nobody could correct this one while it was put aside.
+    """
     withheld_texts = withholding.list_texts()
     if not withheld_texts:
         return record

@@ -18,7 +18,10 @@ EVERY_CONTRACT = "contracts[*]"
 
 
 def build_edits(recipe: Recipe, revision: Revision) -> copying.Copy:
-    """`revision` is in force, or a draft that has the change already. Raises DoesNotFit."""
+    """Return the set's edits for one record.
+
+    `revision` is in force, or a draft that has the change already. Raises DoesNotFit.
+    """
     if revision.state == Revision.State.DRAFT:
         assert revision.integration.in_force is not None
         return copying.Copy(copying.list_own_edits(revision.integration.in_force.record, revision.record))

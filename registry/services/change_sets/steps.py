@@ -235,7 +235,7 @@ def promote(
     seen_release: int | None = None,
     seen_plan: str | None = None,
 ) -> None:
-    """Runs that releases up to 0.7.0 have queued name the release instead of the plan."""
+    """Promote one record of a set. Runs that releases up to 0.7.0 have queued name the release instead of the plan."""
     assert entry.review is not None
     target, revision = Environment.objects.get(pk=environment), entry.review.revision
     releases.promote(

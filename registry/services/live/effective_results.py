@@ -38,7 +38,7 @@ class EffectiveResult:
         return self.result.verified_at or self.result.reported_at
 
     def is_old(self, now: datetime | None = None) -> bool:
-        """An old pass no longer shows that a promise holds, although `can-release` still accepts it."""
+        """Whether a pass is too old to show that a promise holds. `can-release` still accepts it."""
         return self.tested_at < (now or timezone.now()) - MAX_RESULT_AGE
 
     @property
@@ -161,7 +161,7 @@ def summarize_names(first_name: str, count: int) -> str:
 
 
 def _add_missing_hashes(rows: Sequence[ScenarioResult]) -> None:
-    """Releases up to 0.8.0 stored only the hash of the whole text."""
+    """Work out what older results tested. Releases up to 0.8.0 stored only the hash of the whole text."""
     older_rows = [row for row in rows if not row.tested_hash]
     revisions = Revision.objects.filter(pk__in={row.revision_id for row in older_rows})
     hashes_by_text = {revision.content_hash: hash_tests(to_version(revision)) for revision in revisions}

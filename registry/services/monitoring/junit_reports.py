@@ -30,7 +30,10 @@ class Receipt:
 def report(
     integration: Integration, version: Version, files: Mapping[str, str], *, url: str = "", by: Person | System
 ) -> Receipt:
-    """A scenario fails if one of its tests does. If one file is broken, nothing is stored."""
+    """Store the results of JUnit files.
+
+    A scenario fails if one of its tests does. If one file is broken, nothing is stored.
+    """
     permissions.require_result_reporter(by, integration)
     validator = Validator()
     url = scenario_results.validate_link(validator, "url", url)

@@ -161,7 +161,10 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
 
 
 def _is_row_of(row: Any, file: PactFile) -> bool:
-    """A broker can be set to find names in any case, and then answers with its own spelling."""
+    """Whether the row is about this pact.
+
+    A broker can be set to find names in any case, and then answers with its own spelling.
+    """
     names = (row["consumer"]["name"].lower(), row["provider"]["name"].lower())
     return names == (file.consumer.lower(), file.provider.lower())
 

@@ -157,7 +157,10 @@ def prune(*, at: datetime | None = None) -> int:
 
 
 def _hash_test_at(version: Version, title: str, at: datetime) -> str:
-    """A broker doesn't know the record, so its result is about the version that was approved then, or the first."""
+    """Return the hash of what a Pact broker tested at that time.
+
+    A broker doesn't know the record, so its result is about the version that was approved then, or the first.
+    """
     approved = Revision.objects.filter(integration=version.revision.integration_id, approved_at__isnull=False).order_by(
         "number"
     )

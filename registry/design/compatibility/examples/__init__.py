@@ -44,7 +44,10 @@ class ExampleFinder:
         self.reader = Validator(readers.document, direction.unsent_keyword)
 
     def find(self, root: Root, levels: Sequence[Level], difference: Difference) -> Example | None:
-        """`levels` begins with the pair that has the difference, and ends with the root's. Raises TooComplex."""
+        """Find a value that shows the difference.
+
+        `levels` begins with the pair that has the difference, and ends with the root's. Raises TooComplex.
+        """
         written_schema, read_schema = self._order(root.old, root.new)
         for candidate in islice(self._list_candidates(levels[0], difference), MAX_CANDIDATES):
             value, path = self._wrap(candidate, levels[1:])

@@ -52,7 +52,7 @@ class Validator:
         self._class.evolve = attrs.evolve
 
     def list_errors(self, schema: Any, value: Any) -> list[ValidationError]:
-        """Raises UnknownValidity or TooComplex."""
+        """Validate a value. Raises UnknownValidity or TooComplex."""
         try:
             with schemas.limit_steps(MAX_STEPS) as (_, skipped_patterns):
                 errors = list(self._class(schema, registry=Registry()).iter_errors(value))
@@ -94,7 +94,10 @@ def _allow_null(check: Check) -> Check:
 
 
 def _build_bound_check(keyword: str) -> Check:
-    """In draft 4 and OpenAPI 3.0, `exclusiveMinimum` is a flag beside `minimum`."""
+    """Return the check of a minimum or maximum.
+
+    In draft 4 and OpenAPI 3.0, `exclusiveMinimum` is a flag beside `minimum`.
+    """
 
     def check_bound(validator: Any, bound: Any, value: Any, schema: Any) -> Any:
         if isinstance(bound, bool):

@@ -195,7 +195,7 @@ def _name_instances(instances: list[str]) -> str:
 
 
 def join_first_names(names: list[str], singular: str, plural: str = "") -> str:
-    """The remaining names are counted, with these words."""
+    """List the first names, and count the others with these words."""
     first_names = names[:MAX_NAMES]
     if len(names) > MAX_NAMES:
         first_names.append(format_count(len(names) - MAX_NAMES, singular, plural))

@@ -151,7 +151,10 @@ def _fit_override(plan: Plan, revision: Revision) -> None:
 
 
 def _begin_override(plan: Plan, revision: Revision) -> None:
-    """A running override is replaced by one with the values and reasons of both, which ends no earlier."""
+    """Plan a new override.
+
+    A running override is replaced by one with the values and reasons of both, which ends no earlier.
+    """
     step, before = plan.step, plan.before
     patch, reason, expires_at = step.patch, step.reason, plan.at + timedelta(minutes=step.minutes)
     original_key = None
@@ -183,7 +186,7 @@ def _begin_override(plan: Plan, revision: Revision) -> None:
 
 
 def _extend_override(plan: Plan, revision: Revision) -> None:
-    """The values are served already, so they aren't checked again."""
+    """Plan a later end of the override. The values are served already, so they aren't checked again."""
     running = plan.before.override
     assert running is not None
     expires_at = plan.at + timedelta(minutes=plan.step.minutes)
