@@ -79,7 +79,7 @@ def read_pages(record, ann, sign):
 
 @pytest.mark.slow
 def test_words_are_shown_wherever_the_value_would_be(catalog, ann, sign, monkeypatch):
-    monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
+    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     Team.objects.update(contact="")
     event = {"name": "paid", "type": "com.example.paid", "topic": TOPIC, "published_by": "payment-service"}
     with_values = with_words = documents.parse(build_consumer_document() | {"events": [event]})

@@ -9,7 +9,6 @@ from registry.formats.importers.reading import archives
 from registry.models import Integration, Revision
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from registry.services.review import submitting
 from tests import states
 from tests.registry.services.authoring.described_api import API, submit
 
@@ -46,7 +45,7 @@ def sync(integration, ann, client):
 @pytest.fixture
 def approve(ann, sign, monkeypatch):
     # The findings of an imported contract are not the subject here.
-    monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
+    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     return lambda: states.approve(submit(Integration.objects.get().current, ann), sign)
 
 

@@ -8,7 +8,6 @@ from django.db import transaction
 
 from registry.formats import importers
 from registry.models import Integration
-from registry.services.review import submitting
 from tests import states
 from tests.console.browsing import sign_in
 from tests.registry.design.compatibility.judged_pairs import PAIRS, VERDICTS
@@ -50,7 +49,7 @@ def post(client, command, request):
 @pytest.mark.parametrize("pair", list(list_cases()))
 def test_plan_sync_and_review_agree(pair, integration, ann, sign, client_for, monkeypatch):
     # The findings of an imported contract are not the subject here.
-    monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
+    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     client, expected = client_for(ann), VERDICTS[pair["breaking"]]
     parties = integration.current.document["parties"]
     post(client, "apply", build_request(pair["old"], pair["filename"], parties))

@@ -20,7 +20,7 @@ from registry.document.reading.field_descriptions import render_descriptions
 from registry.formats.importers import Folder
 from registry.models import Description, Event, Integration, Notice, Organisation, Review, Revision
 from registry.services.authoring import consumers, description_updates, integrations, readiness, revisions, verdicts
-from registry.services.review import approvals, evidence, reviews, submitting, verification
+from registry.services.review import approvals, evidence, reviews, verification
 from tests import landscape, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing
@@ -57,7 +57,7 @@ def judge_sync(integration, ann, sign, monkeypatch):
 
     def judge(old, new, **options):
         # The findings of an imported contract are not the subject here.
-        monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
+        monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
         states.approve(submit(sync(old, ann, **options), ann), sign)
         return readiness.assess(sync(new, ann, **options)).verdict
 

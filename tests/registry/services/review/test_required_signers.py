@@ -10,7 +10,7 @@ from registry.services.accounts import machines
 from registry.services.accounts.people import Access
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.review import approvals, submitting
+from registry.services.review import approvals
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
 from tests.drafts import save_section
@@ -141,7 +141,7 @@ def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, si
 
 def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(draft, ann, sign, catalog, monkeypatch):
     # A critical record needs many more fields, which are not the subject here.
-    monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
+    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     sign(submit(ann, overview=draft.document["overview"] | {"criticality": "critical"}))
     lowered = revisions.start_draft(Integration.objects.get(), by=ann)
     revisions.save(lowered, landscape.build_document(), by=ann, if_match=lowered.etag)
