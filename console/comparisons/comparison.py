@@ -15,8 +15,6 @@ from registry.services.authoring.verdicts import apply_own_rules
 from registry.services.real_calls import withhold_praise
 
 MAX_CONSEQUENCES = 24
-"""The number of consequences shown at first."""
-MAX_FOLDED_CONSEQUENCES = 480
 BySubject = list[tuple[str, list[Consequence]]]
 
 
@@ -55,34 +53,10 @@ class Comparison:
         return [Section(name, labels.format_field(name), count) for name, count in counts.items()]
 
     @property
-    def breaking(self) -> int:
-        return sum(self.verdict.get_for_change(change) == "breaking" for change in self.changes)
-
-    @cached_property
-    def _all_consequences(self) -> list[Consequence]:
+    def consequences(self) -> BySubject:
         before, after = self.view.before, self.view.record
         consequences = assess(before, after, self._unlisted_effects, matching=self.view.word_matching)
-        return withhold_praise(consequences, before, after)
-
-    @property
-    def consequences(self) -> BySubject:
-        return _group_by_subject(self._all_consequences[:MAX_CONSEQUENCES])
-
-    @property
-    def more_consequences(self) -> BySubject:
-        return _group_by_subject(self._all_consequences[MAX_CONSEQUENCES:MAX_FOLDED_CONSEQUENCES])
-
-    @property
-    def left_out(self) -> int:
-        return len(self._all_consequences[MAX_FOLDED_CONSEQUENCES:])
-
-    @property
-    def worse(self) -> int:
-        return sum(consequence.verdict == "worse" for consequence in self._all_consequences)
-
-    @property
-    def better(self) -> int:
-        return sum(consequence.verdict == "better" for consequence in self._all_consequences)
+        return _group_by_subject(withhold_praise(consequences, before, after)[:MAX_CONSEQUENCES])
 
     @property
     def pictures(self) -> list[policy_picture.Picture]:

@@ -8,12 +8,14 @@ from django.template.loader import render_to_string
 from registry.access import permissions
 from registry.design.diff import Consequence
 from registry.design.rules.across.impact import Impact
+from registry.document.comparing import change_list
 from registry.models import Person, Review
 from registry.services.review import threads
 
 register = template.Library()
 register.filter("works_alone", permissions.works_alone)
 register.filter("may_manage_catalog", permissions.may_manage_catalog)
+register.simple_tag(change_list.list_effects, name="list_effects_as_changes")
 
 
 @register.simple_tag

@@ -124,14 +124,13 @@ class DocumentView:
 
     @cached_property
     def consequences(self) -> list[Consequence]:
-        consequences = assess(self.before, self.record, matching=self.word_matching) if self.before else []
-        return withhold_praise(consequences, self.before, self.record)
+        return assess(self.before, self.record, matching=self.word_matching) if self.before else []
 
     @cached_property
     def consequences_by_block(self) -> dict[str, list[Consequence]]:
         """The consequences by block. Each is shown beside the change that is nearest to its cause."""
         groups = defaultdict(list)
-        for consequence in self.consequences:
+        for consequence in withhold_praise(self.consequences, self.before, self.record):
             node = self.root.find_nearest(consequence.path)
             if not has_changes(node.find_block()):
                 outer = next(outer for outer in node.walk_up() if outer.change or outer.parent is None)

@@ -277,7 +277,8 @@ def _judge_topic_kind(change: Change) -> Iterator[Effect]:
 
 def _report_not_compared(change: Change) -> Effect:
     verb = "moved" if change.kind == "moved" else "changed"
-    return Effect("not_compared", _get_subject(change), f"{change.label.split(' › ')[-1]} {verb}", _UNREAD)
+    what = f"{change.label.split(' › ')[-1]} {verb}"
+    return Effect("not_compared", _get_subject(change), what, _UNREAD, only_names_change=True)
 
 
 def _get_subject(change: Change) -> str:
@@ -297,4 +298,4 @@ def _build_effect(change: Change, reason: str) -> Effect:
         what = f"{name} is new and required" if isinstance(after, dict) else "it is now required"
     else:
         what = f"{name} is now {after}" + (f" instead of {before}" if before else "")
-    return Effect("breaking", _get_subject(change), what, reason)
+    return Effect("breaking", _get_subject(change), what, reason, only_names_change=True)

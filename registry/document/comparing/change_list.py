@@ -1,80 +1,200 @@
-"""The changes of a compared document in a few words each, the riskiest first."""
+"""The changes of a compared document in a few words each, with their verdicts and effects, the worst first."""
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
 
 from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 from django.utils.text import Truncator
 
+from registry.design.compatibility import Effect, to_key
+from registry.design.compatibility.effects import find_worst
+from registry.design.diff import Consequence
 from registry.design.diff.wording import list_links
+from registry.design.record.field_names import spell_label
 from registry.document.compared_nodes import ComparedNode, iter_changes
-from registry.document.comparing import marking, table_rows
+from registry.document.comparing import change_effects, marking, table_rows
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 
 MAX_TEXT_LENGTH = 120
 MAX_WORDING_LENGTH = 1_000
 """An author vouches for these words, so the list quotes more of them."""
+_ADDRESSES, _OPERATIONS = "Where calls go", "Operations and events"
 _RISKS = (
-    ("Where calls go", re.compile(r".*\.(base_urls|token_endpoint|definition\.location)")),
+    (_ADDRESSES, re.compile(r".*\.(base_urls|token_endpoint|definition\.location)")),
     (
         "Safety and access",
         re.compile(r".*\.(authentication|idempoten|retries_only|classification)|parties\.\*(?!\.contact)"),
     ),
     ("Live settings", re.compile(r"contracts\.\*(\.(policy|errors|name|protocol|consumer|provider)|$)")),
     ("Live settings", re.compile(r"topics|ordering|deduplication")),
-    ("Operations and events", re.compile(r"contracts|events")),
+    (_OPERATIONS, re.compile(r"contracts|events")),
 )
 _LINKS, _OTHER, _WORDING = "Links in texts", "Other values", "Wording"
 _ORDER = [*(title for title, _ in _RISKS), _LINKS, _OTHER, _WORDING]
+_RATINGS = ("breaking", "not_compared", "worse", "")
 
 
 @dataclass(frozen=True, slots=True)
 class ListedChange:
     group: str
     place: str
-    anchor: str
-    difference: SafeString
+    anchor: str = ""
+    """Empty for what has no place in the record, such as a change inside an API description."""
+    difference: SafeString = field(default_factory=SafeString)
     followers: tuple["ListedChange", ...] = ()
     """The changes that only follow from this one, such as the references to a renamed topic."""
+    effects: tuple[Effect, ...] = ()
+    """What can break, or wasn't compared."""
+    losses: tuple[str, ...] = ()
+    """What gets worse, as far as `difference` doesn't show it."""
+    is_worse: bool = False
+    since: str = ""
+    """The version that it is compared with, if that isn't the one of the rest of its list."""
+
+    @property
+    def rating(self) -> str:
+        if self.effects:
+            return find_worst(self.effects)
+        return "worse" if self.is_worse else ""
+
+    @property
+    def kind(self) -> tuple[str, str]:
+        """A long list shows the first few changes of each kind."""
+        return self.since, self.rating or self.group
+
+    @property
+    def reasons(self) -> list[str]:
+        return list(dict.fromkeys(effect.reason for effect in self.effects if self._only_repeats(effect)))
+
+    @property
+    def details(self) -> list[Effect]:
+        return [effect for effect in self.effects if not self._only_repeats(effect)]
+
+    def _only_repeats(self, effect: Effect) -> bool:
+        return effect.only_names_change and bool(self.difference)
 
 
 def list_changes(view: DocumentView) -> list[ListedChange]:
-    nodes = list(_iter_listed(view.root))
-    causes = _find_causes(nodes)
+    """Return each change with its verdict and what it makes worse. Nothing of the view's verdict is left out."""
+    if view.before is None:
+        return []
+    groups = {node: _classify(node, view) for node in _iter_listed(view.root)}
+    nodes = sorted(groups, key=lambda node: _ORDER.index(groups[node]))
+    causes = change_effects.find_causes(view, nodes)
+    leaders = _find_leaders(nodes)
     followers = defaultdict(list)
-    for node, cause in causes.items():
-        followers[cause].append(_build_change(node, view))
-    changes = [_build_change(node, view, followers[node]) for node in nodes if node not in causes]
-    return sorted(changes, key=lambda change: (_ORDER.index(change.group), "prod" not in change.place.lower()))
+    for node, leader in leaders.items():
+        followers[leader].append(node)
+    changes = {node: _build_rated(node, followers[node], view, causes) for node in nodes if node not in leaders}
+    described = _take_in_schemas(list_effects(causes.effects[None]), changes)
+    return _sort([*changes.values(), *described, *_list_shared_losses(causes.consequences[None])])
 
 
-def _build_change(node: Node, view: DocumentView, followers: Sequence[ListedChange] = ()) -> ListedChange:
-    group = min([_classify(node, view), *(follower.group for follower in followers)], key=_ORDER.index)
-    return ListedChange(group, name_place(node, view), _find_anchor(node), _describe(node, view), tuple(followers))
+def list_effects(effects: Iterable[Effect]) -> list[ListedChange]:
+    """Return the effects that aren't harmless as changes, one for each schema, operation or event."""
+    by_subject = defaultdict(list)
+    for effect in effects:
+        if effect.verdict != "harmless":
+            by_subject[effect.subject, effect.verdict].append(effect)
+    changes = [
+        ListedChange(_OPERATIONS, spell_label(subject), effects=tuple(subject_effects))
+        for (subject, _), subject_effects in by_subject.items()
+    ]
+    return _sort(changes)
 
 
-def _find_causes(nodes: list[Node]) -> dict[Node, Node]:
+def add_older_changes(changes: list[ListedChange], older: list[ListedChange], version: str) -> list[ListedChange]:
+    """Add to the changes since a round whatever is breaking, not compared or worse since the approved version."""
+    rated = {(change.place, change.difference, change.rating): change for change in older if change.rating}
+    by_text = {key[:2]: key for key, change in rated.items() if change.anchor}
+    newer = [rated.pop(by_text.get((change.place, change.difference), ("", "", "")), change) for change in changes]
+    return [*_sort(newer), *(replace(change, since=version) for change in rated.values() if change not in newer)]
+
+
+def _sort(changes: list[ListedChange]) -> list[ListedChange]:
+    """A new address for calls comes first, because no verdict can tell whose server that is."""
+
+    def rank(change: ListedChange) -> tuple[bool, int, int, bool]:
+        is_elsewhere = "prod" not in change.place.lower()
+        return change.group != _ADDRESSES, _RATINGS.index(change.rating), _ORDER.index(change.group), is_elsewhere
+
+    return sorted(changes, key=rank)
+
+
+def _build_change(node: Node, view: DocumentView) -> ListedChange:
+    return ListedChange(_classify(node, view), name_place(node, view), _find_anchor(node), _describe(node, view))
+
+
+def _build_rated(node: Node, followers: list[Node], view: DocumentView, causes: change_effects.Causes) -> ListedChange:
+    change, *following = (_build_change(member, view) for member in (node, *followers))
+    effects = [effect for member in (node, *followers) for effect in causes.effects[member]]
+    consequences = [consequence for member in (node, *followers) for consequence in causes.consequences[member]]
+    is_explained_removal = node.change == "removed" and not node.is_value and bool(effects)
+    losses = [] if is_explained_removal else [_describe_loss(loss, node, view) for loss in consequences]
+    return replace(
+        change,
+        group=min((member.group for member in (change, *following)), key=_ORDER.index),
+        followers=tuple(following),
+        effects=tuple(dict.fromkeys(effects)),
+        losses=tuple(filter(None, losses)),
+        is_worse=bool(consequences),
+    )
+
+
+def _describe_loss(consequence: Consequence, node: Node, view: DocumentView) -> str:
+    if node.is_value and consequence.path == node.pointer:
+        shown = [side.split() for side in marking.format_sides(node, view)]
+        if shown == [consequence.before.split(), consequence.after.split()]:
+            return "; ".join(filter(None, (consequence.ratio, consequence.note)))
+    if node.contract and consequence.about == node.contract.stored.name:
+        return consequence.describe().removeprefix(f"{consequence.about}: ")
+    return consequence.describe()
+
+
+def _list_shared_losses(consequences: list[Consequence]) -> list[ListedChange]:
+    by_subject = defaultdict(list)
+    for consequence in consequences:
+        by_subject[consequence.about].append(consequence.describe().removeprefix(f"{consequence.about}: "))
+    return [ListedChange(_OTHER, about, losses=tuple(losses), is_worse=True) for about, losses in by_subject.items()]
+
+
+def _take_in_schemas(described: list[ListedChange], changes: dict[Node, ListedChange]) -> list[ListedChange]:
+    """A schema of the record follows its API description. Move each such change to the effect that reaches it."""
+    positions: dict[str, int] = {}
+    for position, change in enumerate(described):
+        for reaches in {effect.reaches for effect in change.effects}:
+            for name in reaches:
+                positions.setdefault(to_key(name), position)
+    followers = defaultdict(list)
+    for node in [node for node, change in changes.items() if node.spec.kind == "code" and not change.rating]:
+        if keys := change_effects.list_keys(node) & positions.keys():
+            followers[min(positions[key] for key in keys)].append(changes.pop(node))
+    return [replace(change, followers=tuple(followers[position])) for position, change in enumerate(described)]
+
+
+def _find_leaders(nodes: list[Node]) -> dict[Node, Node]:
     """A reference follows its name, and an answer ends when its place gets a value or is removed."""
     compared = [node for node in nodes if isinstance(node, ComparedNode)]
     decisions = {node for node in compared if not node.followed_address and not node.moved_from}
     names = {node.earlier_address: node for node in decisions if node.earlier_address}
-    causes: dict[Node, Node] = {}
+    leaders: dict[Node, Node] = {}
     for node in compared:
         if name := names.get(node.followed_address or ""):
-            causes[node] = name
+            leaders[node] = name
         elif node.pattern == "answers.*" and node.change == "removed":
             for place in (node.root.find(node.stored.about or "") or node.root).walk_up():
                 if place in decisions and not place.pattern.startswith("answers"):
-                    causes[node] = place
-    return causes
+                    leaders[node] = place
+    return leaders
 
 
 def list_address_changes(view: DocumentView) -> list[ListedChange]:
-    return [change for change in list_changes(view) if change.group == _ORDER[0]]
+    nodes = [node for node in _iter_listed(view.root) if _classify(node, view) == _ADDRESSES]
+    return _sort([_build_change(node, view) for node in nodes])
 
 
 def _iter_listed(root: Node) -> Iterator[Node]:

@@ -36,7 +36,7 @@ def by_ann(client: Client, ann: Person) -> Client:
 
 
 def list_changes(page: Any) -> list[str]:
-    return [read_text(change) for change in parse(page.content).select(".change-list li")]
+    return [read_text(change) for change in parse(page.content).select(".change-text")]
 
 
 def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Client) -> None:

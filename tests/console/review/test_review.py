@@ -311,13 +311,13 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
 
 
 @pytest.mark.slow
-def test_submit_shows_the_change_and_then_what_gets_worse(approved: Integration, ann: Person) -> None:
+def test_submit_shows_a_change_with_what_it_makes_worse(approved: Integration, ann: Person) -> None:
     contracts = landscape.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 4
     save_section(revisions.start_draft(approved, by=ann), "contracts", contracts, by=ann)
-    change, worse = text(sign_in(ann).get(SUBMIT)).split("What gets worse")
-    assert "Max retries" in change
-    assert "worst-case time per call" in worse
+    change = text(sign_in(ann).get(SUBMIT)).partition("Worse")[2]
+    assert "Max retries" in change.partition("Worst-case time per call")[0]
+    assert change.count("Worst-case time per call") == 1
 
 
 # --- signing ----------------------------------------------------------------------------------------------------------
