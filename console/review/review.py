@@ -23,7 +23,6 @@ from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round
 from registry.access import permissions, withholding
 from registry.access.permissions import RoleOffer
-from registry.design.diff import assess
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
@@ -44,7 +43,6 @@ from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
 from registry.services.traffic import load_kept_traffic, load_traffic
-from registry.services.word_matching import load_word_matching
 from registry.support.errors import DomainError, Invalid
 
 
@@ -211,8 +209,6 @@ def _render_review_page(
         **document_context,
     }
     if selected_round.is_open and base:
-        matching = load_word_matching(integration.slug, base.record, record)
-        context["own_consequences"] = assess(base.record, record, matching=matching)
         context["kept_values"] = list_kept_values(base.record, record)
     traffic = load_traffic(integration, record) if selected_round.is_open else load_kept_traffic(selected_round)
     if selected_round.is_open or traffic.parts:
@@ -269,7 +265,7 @@ class LastSignature:
 
 
 def judge_review(review: Review) -> verdicts.Verdict:
-    """Judge the text of a round against the version that was in force."""
+    """Judge the text of a round against the approved version that it follows."""
     base = review.revision.based_on
     return verdicts.judge(to_version(base) if base else None, Version(review.version, review.revision, review))
 

@@ -6,13 +6,10 @@ from django.urls import reverse
 
 from console.document.description_changes import list_description_changes
 from console.document.version_view import DiscussedView
-from console.integration import discussion
 from console.requests import PageRequest
+from console.review import opening, shown_findings
 from console.review.earlier_rounds import EarlierRound
-from registry.access import scoping
 from registry.design.diff import Verdict
-from registry.design.record.findings import RelatedPlace, Severity
-from registry.design.rules.completeness import ABSENCE_RULES
 from registry.document.comparing import change_list
 from registry.document.document_view import DocumentView
 from registry.document.reading.assembling import draw_document
@@ -44,9 +41,15 @@ def build_context(
     own_rounds = [other for other in rounds if other.revision.work_number == review.revision.work_number]
     earlier_rounds = [other for other in own_rounds if other.round < review.round]
     approval = next((other for other in rounds if base and other.revision_id == base.pk), None)
+    document: dict[str, Any] = draw_document(view)
+    if compared_round:
+        document["listed_changes"] = _list_changes_since_round(view, review, compared_round)
     return {
-        **draw_document(view),
-        **_list_warnings(view, review, compared_round or approval),
+        **document,
+        "change_count": sum(not change.since for change in document["listed_changes"]),
+        "connections": opening.list_connections(view) if view.before is None else [],
+        "own_consequences": _compare_with_base(view, review).consequences if review.is_open else [],
+        "findings": shown_findings.group_findings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),
         "lost_values": taking_up.group_losses(taking_up.list_review_losses(review)) if review.is_open else [],
         "round_url": round_url,
@@ -55,6 +58,24 @@ def build_context(
         "unlisted_address_changes": _list_other_address_changes(view, review, own_rounds, compared_round),
         "changed_sections": [node.spec for node in view.root if (node.change if compared else node.is_stated)],
     }
+
+
+def _compare_with_base(view: DocumentView, review: Review) -> DocumentView:
+    base = review.revision.based_on
+    before = base.record if base else None
+    return view if view.before == before else DocumentView(view.record, before, view.verdict, slug=view.slug)
+
+
+def _list_changes_since_round(
+    view: DocumentView, review: Review, compared_round: Review
+) -> list[change_list.ListedChange]:
+    """The verdict is about all that a signature covers, so it belongs to the changes since the approved version."""
+    changes = change_list.list_changes(DocumentView(view.record, compared_round.record, slug=view.slug))
+    base = review.revision.based_on
+    if base is None:
+        return changes
+    older = change_list.list_changes(_compare_with_base(view, review))
+    return change_list.add_older_changes(changes, older, base.version)
 
 
 def _list_returned_rounds(earlier_rounds: list[Review], person_id: int) -> list[Review]:
@@ -79,28 +100,3 @@ def _list_other_address_changes(
         return []
     listed = change_list.list_address_changes(view)
     return [(label, change) for change in change_list.list_address_changes(other) if change not in listed]
-
-
-def _list_warnings(view: DocumentView, review: Review, earlier_round: Review | None) -> dict[str, list[dict[str, Any]]]:
-    """A warning is known if the compared text had it with the same words and the same reason."""
-    earlier_warnings = set()
-    if earlier_round:
-        reasons = earlier_round.justifications
-        earlier_warnings = {
-            (stored["key"], stored["message"], reasons.get(stored["key"])) for stored in earlier_round.findings
-        }
-    groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": [], "hints": []}
-    for stored in scoping.redact_stored(review.findings):
-        justification = review.justifications.get(stored["key"])
-        warning = {
-            "place": discussion.name_subject(view, stored["path"]),
-            "message": "Not stated." if stored["code"] in ABSENCE_RULES else stored["message"],
-            "justification": justification,
-            "others": [RelatedPlace(**other) for other in stored.get("others", [])],
-        }
-        if stored["severity"] == Severity.HINT:
-            groups["hints"].append(warning)
-            continue
-        is_known = (stored["key"], stored["message"], justification) in earlier_warnings
-        groups["known_warnings" if is_known else "accepted_warnings"].append(warning)
-    return groups

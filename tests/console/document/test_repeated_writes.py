@@ -101,7 +101,7 @@ def judge(author, provider):
     intended = {write: author.count_intended(write) for write in WRITES}
     assert count_received(provider) == intended
     assert {write: count_stated(page, write, write in author.listed) for write in WRITES} == intended
-    assert f"sent twice safely? {author.answer}" in page
+    assert f"idempotent? {author.answer}" in page
     assert ("Generated files may send" in page) == (author.answer in ("Yes", NATURE) and bool(author.listed))
     assert [finding.code for finding in revisions.list_findings(load_revision()) if finding.severity == "error"] == []
 

@@ -71,7 +71,7 @@ def test_each_answer_is_stored_without_an_error_and_heads_the_review(
     url = f"/integrations/{SLUG}/submit/"
     client.post(url, form(client.get(url), "submit"))
     summary = parse(sign_in(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")
-    assert f"Is a write safe to repeat? {sentence}" in read_text(summary)
+    assert f"idempotent? {sentence}" in read_text(summary)
 
 
 def test_the_question_is_no_finding(catalog, ann):
@@ -93,7 +93,7 @@ def test_a_later_version_heads_its_review_with_a_new_answer(catalog, ann, paul, 
     Window(client).type("contracts.0.idempotency_header", "X-Once")
     client.post(url, form(client.get(url), "submit") | {"change_note": "A key.", "justification": "Agreed."})
     summary = parse(sign_in(paul).get(f"/integrations/{SLUG}/review/").content).select_one(".review-summary")
-    assert "Is a write safe to repeat? Yes, with the header X-Once" in read_text(summary)
+    assert "idempotent? Yes, with the header X-Once" in read_text(summary)
 
 
 @pytest.mark.slow

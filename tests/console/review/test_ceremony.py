@@ -46,7 +46,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 400
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1
-    assert "RTO (acceptable downtime): Not stated." in text(sign_in(zoe).get(REVIEW))
+    assert "Service levels: RTO (acceptable downtime), RPO" in text(sign_in(zoe).get(REVIEW))
 
 
 def test_someone_who_works_alone_is_asked_for_no_reason(draft, ada, ann):

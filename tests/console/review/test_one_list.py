@@ -1,0 +1,163 @@
+"""A review has one list of changes: each with its own verdict and effect, the worst first."""
+
+import copy
+import random
+from typing import Any
+
+import pytest
+from django.template.loader import render_to_string
+
+from registry.design.diff import assess, judge_records
+from registry.design.record import documents
+from registry.document.comparing.change_list import list_changes
+from registry.document.document_view import DocumentView
+from registry.services.authoring import revisions
+from registry.services.review import reviews, submitting
+from tests import landscape
+from tests.console.browsing import sign_in
+from tests.console.document.blocks import load_revision, parse, read_text
+from tests.record_fields import list_cases
+
+pytestmark = [pytest.mark.django_db, pytest.mark.quick]
+
+REVIEW = "/integrations/orders-to-payments/review/"
+RATINGS = ["breaking", "not_compared", "worse", ""]
+CALLS: dict[str, Any] = {
+    "contracts": [
+        {
+            "name": "pay",
+            "protocol": "rest",
+            "operations": [{"name": name, "method": "GET", "path": f"/{name}"} for name in ("charge", "refund")],
+            "policy": {
+                "timeouts": {"read_ms": 1000},
+                "retry": {"max_retries": 2, "strategy": "fixed", "base_delay_ms": 100, "retry_on_statuses": [503]},
+            },
+        }
+    ],
+    "topics": [{"name": "kitchen"}],
+    "ordering": [{"topic": "kitchen", "guarantee": "strict"}],
+    "consistency": {"max_lag_seconds": 5},
+    "monitoring": {"metrics": [{"name": name, "condition": "above", "threshold": "1"} for name in ("lag", "age")]},
+}
+
+
+def compare(before, after):
+    old, new = documents.parse(before), documents.parse(after)
+    return list_changes(DocumentView(new, old, judge_records(old, new)))
+
+
+def read_rows(page):
+    return [read_text(row) for row in page.select(".change-list > li")]
+
+
+def draw_rows(before, after):
+    html = render_to_string("console/document/change_list.html", {"listed_changes": compare(before, after)})
+    return read_rows(parse(html))
+
+
+def test_each_change_is_said_once_with_its_verdict_and_effect():
+    after = copy.deepcopy(CALLS)
+    after["overview"] = {"purpose": "Feed people."}
+    after["consistency"]["max_lag_seconds"] = 600
+    after["ordering"][0]["guarantee"] = "none"
+    assert draw_rows(CALLS, after) == [
+        "Breaking Guarantee of ordering kitchen: Strict None Consumers can miss or misread messages and files.",
+        "Worse Consistency model, Max lag: 5 s 10 min × 120",
+        "Wording Overview, Purpose: Feed people.",
+    ]
+
+
+def test_a_computed_effect_stands_with_its_cause_and_not_with_its_neighbor():
+    before, after = copy.deepcopy(CALLS), copy.deepcopy(CALLS)
+    before["contracts"][0]["policy"]["timeouts"]["total_ms"] = 2000
+    after["contracts"][0]["policy"]["timeouts"]["total_ms"] = 3000
+    after["contracts"][0]["policy"]["retry"]["retry_on_network_errors"] = True
+    cause, neighbor = compare(before, after)
+    assert (cause.rating, neighbor.rating) == ("worse", "")
+    assert "timeout" in cause.place.lower()
+    assert cause.losses == ("worst-case time per call 2 s → 3 s (+50 %)",)
+
+
+def test_an_effect_without_a_single_cause_gets_a_row_of_its_own():
+    after = copy.deepcopy(CALLS) | {"monitoring": {}}
+    assert draw_rows(CALLS, after)[0] == "Worse Alerts No longer raised on lag, age"
+
+
+def test_a_removed_operation_is_one_row():
+    after = copy.deepcopy(CALLS)
+    del after["contracts"][0]["operations"][0]
+    after["overview"] = {"project": "Tills"}
+    removal, project = compare(CALLS, after)
+    assert (removal.rating, removal.difference, removal.losses, project.rating) == ("breaking", "removed", (), "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(12))
+def test_nothing_of_the_verdict_is_lost_or_given_to_another_change(seed):
+    """The judges are the API's verdict and effects, and each field's rating when it changes alone."""
+    cases = [case for case in list_cases() if not case.address.startswith(("answers", "notes"))]
+    chosen = random.Random(seed).sample(cases, 12)
+    before: dict[str, Any] = {}
+    after: dict[str, Any] = {}
+    for case in chosen:
+        case.build_document(case.old, before)
+        case.build_document(case.new, after)
+    old, new = documents.parse(before), documents.parse(after)
+    changes = compare(before, after)
+    listed = [(effect.subject, effect.what, effect.verdict) for change in changes for effect in change.effects]
+    judged = [effect for effect in judge_records(old, new).effects if effect.verdict != "harmless"]
+    assert set(listed) == {(effect.subject, effect.what, effect.verdict) for effect in judged}
+    assert any(change.is_worse for change in changes) == any(loss.verdict == "worse" for loss in assess(old, new))
+    ratings = [change.rating for change in changes if change.group != "Where calls go"]
+    assert ratings == sorted(ratings, key=RATINGS.index)
+    by_text = {(change.anchor, change.difference): change for change in changes}
+    for case in chosen:
+        for alone in compare(case.build_document(case.old, copy.deepcopy(after)), after):
+            together = by_text.get((alone.anchor, alone.difference), alone)
+            assert together.reasons == alone.reasons, case
+
+
+def submit(document, by):
+    draft = load_revision()
+    draft = revisions.save(draft, document, by=by, if_match=draft.etag)
+    return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Why not.", justification="As agreed.")
+
+
+@pytest.mark.slow
+def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(approved, ann, cora):
+    document = documents.dump(revisions.start_draft(approved, by=ann).record)
+    document["contracts"][0]["operations"][0]["path"] = "/elsewhere"
+    reviews.request_changes(submit(document, ann), by=cora, comment="Say why.")
+    document["overview"]["project"] = "Moving house"
+    submit(document, ann)
+    page = parse(sign_in(cora).get(REVIEW, {"since": "1"}).content)
+    newer, older = read_rows(page)
+    assert "Moving house" in newer
+    assert older.startswith("Breaking since 1.0")
+    assert "/elsewhere" in older
+    assert read_text(page.find(id="changes")).startswith("1 change since round 1")
+
+
+def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora):
+    document = landscape.build_document()
+    policy = document["contracts"][0]["policy"]
+    policy |= {"timeouts": {"read_ms": 1000}, "environments": [{"environment": "staging", "retry": {"max_retries": 0}}]}
+    policy["retry"] = CALLS["contracts"][0]["policy"]["retry"]
+    submit(document, ann)
+    opening = read_text(parse(sign_in(cora).get(REVIEW).content).select_one(".review-summary"))
+    assert opening.startswith(
+        "First version Order Service calls Payment Service over REST. "
+        "Worst case: 3 attempts in 3.2 s. In Staging: 1 attempt in 1 s."
+    )
+    assert document["overview"]["purpose"] in opening
+
+
+def test_without_a_timeout_the_worst_case_is_not_known(draft, ann, cora):
+    document = landscape.build_document()
+    del document["contracts"][0]["policy"]
+    submit(document, ann)
+    page = parse(sign_in(cora).get(REVIEW).content)
+    assert "Worst case: not known from the signed values." in read_text(page.select_one(".connections"))
+    [line] = page.select("[data-not-stated]")
+    assert "Overview: Impact if down · " in read_text(line)
+    assert read_text(page).count("Not stated.") == 1
