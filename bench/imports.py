@@ -122,7 +122,7 @@ def measure(name: str, url: str, content: bytes) -> tuple[list[float], int]:
     marks.append(time.process_time())
     assert client.get(preview).status_code == 200
     marks.append(time.process_time())
-    assert client.post(preview, {"create": "1", "name": name, "own": "things"}).status_code == 302
+    assert client.post(preview, {"create": "1", "name": name, "provider": "things"}).status_code == 302
     marks.append(time.process_time())
     kilobytes = Path("/proc/self/status").read_text(encoding="utf-8").partition("VmHWM:")[2].split()[0]
     return [end - start for start, end in itertools.pairwise(marks)], int(kilobytes) * 1_024 // 1_000_000

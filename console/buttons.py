@@ -11,7 +11,7 @@ from http import HTTPStatus
 from django.http import HttpResponseBase, QueryDict
 
 from console.accounts import account, recovery
-from console.authoring import followed_sources, labels, lifecycle, lists, new_integration, yaml_editor
+from console.authoring import followed_sources, labels, lifecycle, lists, yaml_editor
 from console.authoring.importing import imports, landscape_imports
 from console.catalog import custom_fields
 from console.dead_letters import (
@@ -73,7 +73,6 @@ def _is_pressed(button: str, posted: QueryDict) -> bool:
 INVITATION = Buttons(
     invitation.accept, {"sso": invitation.accept_with_single_sign_on, "repeated": invitation.set_password}
 )
-NEW_INTEGRATION = Buttons(new_integration.new, {"bring": new_integration.bring_file})
 IMPORT_NEW = Buttons(imports.new, {"create": imports.create})
 IMPORT_INTO_DRAFT = Buttons(imports.into_draft, {"create": imports.save_into_draft})
 LABELS = Buttons(labels.label, {"act=tag": labels.tag, "act=untag": labels.untag, "act=owner": labels.set_owner})

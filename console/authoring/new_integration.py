@@ -1,16 +1,18 @@
 """Creating a new integration."""
 
+import uuid
 from http import HTTPStatus
 from typing import Any, get_args
 
 from django import forms
 from django.contrib import messages
+from django.db import transaction
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods, require_POST
+from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import imports
+from console.authoring.importing import first_answers, imports, matching
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors
@@ -25,7 +27,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
 from registry.formats import importers
-from registry.models import Integration, Organisation, Person, ReviewMode, System, Team
+from registry.models import Integration, Organisation, Person, ReviewMode, System, Team, Upload
 from registry.models.checks import SLUG
 from registry.services.authoring import providers, starting
 from registry.support.errors import Invalid
@@ -34,13 +36,19 @@ MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""
 MAX_SUGGESTIONS = 500
 """The most systems and teams that are suggested while typing. The others are found by their name too."""
-COMMON_KINDS = ("rest", "grpc", "events", "webhooks", "files", "two-way", "complete")
+RARE_KINDS = ("complete",)
+KINDS_WITH_MIDDLEWARE = ("files", "other", "two-way")
+PASSED_ON = (
+    *("consumer", "provider", "name", "slug", "purpose", "criticality", "project", "address", "contract"),
+    *("written_by", "protocol_name"),
+)
+"""The fields that the preview of a file has under the same name."""
 WRITERS = [
     ("", "Choose…"),
     ("consumer", "The consumer uploads it to the provider"),
     ("provider", "The consumer downloads it from the provider"),
 ]
-CRITICALITIES = [("", "Choose…"), *((name, name.capitalize()) for name in get_args(Criticality))]
+CRITICALITIES = [("", "Choose before the review…"), *((name, name.capitalize()) for name in get_args(Criticality))]
 
 
 def _build_text_field(label: str, help_text: str = "", **attrs: str) -> forms.CharField:
@@ -52,32 +60,27 @@ class NewIntegrationForm(forms.Form):
 
     consumer = _build_text_field(
         "Consumer",
-        "The system that makes the calls, receives the events, or connects to the file server.",
+        "It calls, reads events, connects or runs the saga.",
         list="systems",
         placeholder="e.g. Web shop",
     )
     provider = _build_text_field(
         "Provider",
-        "The system that answers the calls, sends the events, or runs the file server.",
+        "It answers, sends events or runs the file server.",
         list="systems",
         placeholder="e.g. Payments",
     )
     consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
-    provider_team = _build_text_field(
-        "Provider's team",
-        "This team's lead signs. Leave it empty for an outside company.",
-        list="teams",
-        placeholder="If the system is new",
-    )
+    provider_team = _build_text_field("Provider's team", list="teams", placeholder="If the system is new")
     is_external = forms.BooleanField(label="Another company runs the provider", required=False)
-    start = _build_text_field("Kind")
+    start = _build_text_field("Protocol")
     written_by = forms.ChoiceField(label="Direction of the file", choices=WRITERS, required=False)
-    protocol_name = _build_text_field("Protocol", placeholder="e.g. HL7 v2 over MLLP")
+    protocol_name = _build_text_field("Name of the protocol", placeholder="e.g. HL7 v2 over MLLP")
     through = _build_text_field("Gateway or middleware", list="systems", placeholder="If there is one")
     through_team = _build_text_field("Middleware's team", list="teams", placeholder="If the system is new")
     address = _build_text_field("URL in production", placeholder="e.g. https://payments.example.com/v1")
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
-    criticality = forms.ChoiceField(choices=CRITICALITIES, required=False, help_text="Needed before the review.")
+    criticality = forms.ChoiceField(choices=CRITICALITIES, required=False)
     name = _build_text_field("Name", placeholder="Derived from the systems' names")
     slug = _build_text_field("Slug", "Part of links and of the settings URL. It can't be changed later.")
     contract = forms.RegexField(
@@ -92,6 +95,12 @@ class NewIntegrationForm(forms.Form):
         self.field_names = {f"overview.{name}": name for name in ("purpose", "project")}
 
 
+class KeptFileForm(forms.Form):
+    """A browser doesn't send a file a second time, so a form that comes back names the stored one."""
+
+    upload = forms.UUIDField(required=False)
+
+
 class TicksForm(ActionForm):
     """What the new integration uses of its provider."""
 
@@ -101,19 +110,23 @@ class TicksForm(ActionForm):
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def new(request: PageRequest) -> HttpResponse:
-    """Start from a file, a template, a copy, or an empty record."""
+    """Start from a protocol, a file, a copy, or an empty record."""
     permissions.require_creator(get_user(request))
     if request.method != "POST":
-        copy = request.GET.get("copy", "")
-        initial = {"copy": copy, "start": "copy" if copy else "rest"}
-        initial |= {name: request.GET.get(name, "") for name in ("consumer", "provider", "slug", "contract")}
-        return _render_page(request, NewIntegrationForm(initial=initial))
-    if imports.PasteForm.read(request)["text"].strip() or has_upload(request):
-        return bring_file(request)
+        return _render_first_page(request)
     form = NewIntegrationForm(request.POST)
+    form.full_clean()
+    upload, is_expired = _find_kept_file(request)
+    if imports.PasteForm.read(request)["text"].strip() or has_upload(request):
+        brought = imports.receive_upload(request)
+        if brought.upload is None:
+            return _render_page(request, form, brought=brought)
+        upload = brought.upload
+    elif is_expired:
+        form.add_error(None, "The file was only kept for a day. Choose it again.")
     try:
         if form.is_valid():
-            return _create(request, form.cleaned_data)
+            return _preview_file(request, form.cleaned_data, upload) if upload else _create(request, form.cleaned_data)
     except Invalid as error:
         for problem in error.problems:
             if "contracts" in problem.path:
@@ -121,27 +134,78 @@ def new(request: PageRequest) -> HttpResponse:
                     "protocol_name" if problem.path.endswith("protocol_name") else "address"
                 )
         add_form_errors(form, error)
-    return _render_page(request, form)
+    return _render_page(request, form, upload=upload)
 
 
-@require_POST
-def bring_file(request: PageRequest) -> HttpResponse:
-    permissions.require_creator(get_user(request))
-    brought = imports.receive_upload(request)
-    if brought.upload:
-        return redirect("import-new", brought.upload.pk)
-    return _render_page(request, NewIntegrationForm(request.POST), brought)
+def _render_first_page(request: PageRequest) -> HttpResponse:
+    copy = request.GET.get("copy", "")
+    initial = {"copy": copy, "start": "copy" if copy else "rest"}
+    initial |= {name: request.GET.get(name, "") for name in ("consumer", "provider", "slug", "contract")}
+    upload, _ = _find_kept_file(request)
+    if upload:
+        initial |= {"start": ""} | first_answers.recall_typed(request, upload)
+    return _render_page(request, NewIntegrationForm(initial=initial), upload=upload)
+
+
+def _find_kept_file(request: PageRequest) -> tuple[Upload | None, bool]:
+    """Return the file that was sent earlier, and whether it has expired."""
+    kept = KeptFileForm(request.POST if request.method == "POST" else request.GET)
+    key: uuid.UUID | None = kept.cleaned_data["upload"] if kept.is_valid() else None
+    upload = imports.find_upload(request, key) if key else None
+    return upload, bool(key) and upload is None
+
+
+def _preview_file(request: PageRequest, typed: FormData, upload: Upload) -> HttpResponse:
+    if typed["start"] == "copy" or typed["copy"] or any(TicksForm.read(request).values()):
+        fix = "Untick the file, or clear the copy and the ticked operations."
+        raise Invalid([Problem("file", "a file can't be combined with parts of other integrations", fix)])
+    answers = {name: typed[name] for name in PASSED_ON if typed[name]}
+    if typed["start"] in KINDS_WITH_MIDDLEWARE:
+        answers["through"] = typed["through"]
+    if any(typed.values()):
+        answers |= _rehearse(typed, upload, get_user(request))
+    answers |= {"given": " ".join(name for name in PASSED_ON if name in answers), "kind": typed["start"]}
+    texts = {name: str(value) for name, value in typed.items() if value}
+    first_answers.remember(request, upload, typed=texts, answers=answers)
+    return redirect("import-new", upload.pk)
+
+
+def _rehearse(typed: FormData, upload: Upload, by: Person) -> dict[str, str]:
+    """Refuse what would be refused without the file, and save nothing. Return the name and the systems' owners."""
+    has_name = bool(typed["name"] or (typed["consumer"] and typed["provider"]))
+    has_events = upload.format in matching.TWO_SIDED_FORMATS and not typed["address"]
+    kind_of_file = "events" if has_events else "grpc" if upload.format == "proto" else "rest"
+    # The file will give the name and the kind that are missing.
+    stand_ins = {"name": typed["name"] if has_name else upload.pk.hex, "start": typed["start"] or kind_of_file}
+    roles = [*matching.ROLES, "through"] if typed["start"] in KINDS_WITH_MIDDLEWARE else matching.ROLES
+    new_roles = [role for role in roles if not starting.find_system(typed[role])]
+    with transaction.atomic():
+        integration, _ = _create_from_template(typed | stand_ins, None, by)
+        systems = {role: starting.find_system(typed[role]) for role in roles}
+        answers = {"name": integration.name} if has_name else {}
+        for role, system in systems.items():
+            if system:
+                own_team = system.team.name if system.team and role in new_roles else ""
+                answers[f"team:{system.slug}"] = typed[f"{role}_team"] or own_team
+                answers |= {f"external:{system.slug}": "on"} if system.is_external else {}
+        transaction.set_rollback(True)
+    return answers
+
+
+def _read_overview(answers: FormData) -> dict[str, str]:
+    return {name: answers[name] for name in ("purpose", "criticality", "project") if answers[name]}
 
 
 def _create(request: PageRequest, answers: FormData) -> HttpResponse:
-    overview = {name: answers[name] for name in ("purpose", "criticality", "project") if answers[name]}
     known = _collect_ticked(request, answers["provider"])
     if answers["start"] == "copy" or answers["copy"]:
-        integration, additions = _create_copy(answers, overview, get_user(request))
+        integration, additions = _create_copy(answers, get_user(request))
         if answers["consumer"] or answers["provider"]:
             messages.info(request, "A replaced system's addresses aren't copied. Check the names, texts and links.")
+    elif not (answers["start"] or known):
+        raise Invalid([Problem("start", "is missing", "Choose a protocol, or a file that describes it.")])
     else:
-        integration, additions = _create_from_template(answers, overview, known, get_user(request))
+        integration, additions = _create_from_template(answers, known, get_user(request))
     if known and known.disputes:
         subjects = join_words(known.disputes)
         messages.warning(
@@ -165,13 +229,11 @@ def _collect_ticked(request: PageRequest, provider_name: str) -> KnownParts | No
     return providers.collect_known_parts(provider.slug, **ticked)
 
 
-def _create_from_template(
-    answers: FormData, overview: dict[str, str], known: KnownParts | None, by: Person
-) -> tuple[Integration, list[str]]:
+def _create_from_template(answers: FormData, known: KnownParts | None, by: Person) -> tuple[Integration, list[str]]:
     return starting.start(
         name=answers["name"],
         slug=answers["slug"],
-        overview=overview,
+        overview=_read_overview(answers),
         address=answers["address"],
         template=skeletons.find_template(answers["start"]),
         consumer=starting.Side("consumer", answers["consumer"], answers["consumer_team"]),
@@ -180,13 +242,13 @@ def _create_from_template(
         contract_name=answers["contract"],
         details=skeletons.ContractDetails(answers["written_by"], answers["protocol_name"]),
         middleware=starting.Side("through", answers["through"], answers["through_team"])
-        if answers["start"] in ("files", "two-way")
+        if answers["start"] in KINDS_WITH_MIDDLEWARE
         else None,
         by=by,
     )
 
 
-def _create_copy(answers: FormData, overview: dict[str, str], by: Person) -> tuple[Integration, list[str]]:
+def _create_copy(answers: FormData, by: Person) -> tuple[Integration, list[str]]:
     if answers["start"] not in ("copy", "") or not answers["copy"]:
         fix = "Choose the one to copy." if answers["start"] == "copy" else "Select “A copy”, or clear the menu."
         raise Invalid([Problem("copy", "doesn't match the selected option", fix)])
@@ -194,7 +256,7 @@ def _create_copy(answers: FormData, overview: dict[str, str], by: Person) -> tup
         _load_original(answers["copy"]),
         name=answers["name"],
         slug=answers["slug"],
-        overview=overview,
+        overview=_read_overview(answers),
         address=answers["address"],
         consumer=starting.Side("consumer", answers["consumer"], answers["consumer_team"]),
         provider=starting.Side("provider", answers["provider"], answers["provider_team"], answers["is_external"]),
@@ -210,7 +272,11 @@ def _load_original(slug: str) -> DesignRecord:
 
 
 def _render_page(
-    request: PageRequest, form: NewIntegrationForm, brought: imports.UploadResult | None = None
+    request: PageRequest,
+    form: NewIntegrationForm,
+    *,
+    upload: Upload | None = None,
+    brought: imports.UploadResult | None = None,
 ) -> HttpResponse:
     others = list(Integration.objects.order_by("name").values_list("slug", "name")[: MAX_TO_COPY + 1])
     if len(others) <= MAX_TO_COPY:
@@ -220,7 +286,8 @@ def _render_page(
         "systems": System.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
         "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
         "templates": skeletons.TEMPLATES,
-        "common_kinds": COMMON_KINDS,
+        "rare_kinds": RARE_KINDS,
+        "upload": upload,
         "formats": importers.IMPORTERS,
         "brought": brought,
     }

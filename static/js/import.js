@@ -38,8 +38,17 @@ const namePlaceholder = newForm?.elements.name.placeholder;
 newForm?.addEventListener("input", () => {
   const { consumer, provider, start, name } = newForm.elements;
   const ends = [consumer.value.trim(), provider.value.trim()];
-  if (start.value === "events") ends.reverse();
+  if (["events", "amqp"].includes(start.value)) ends.reverse();
   name.placeholder = ends.every(Boolean) ? ends.join(" to ") : namePlaceholder;
+});
+
+// A file describes its own protocol, so it replaces the preselected one. A protocol that was clicked stays.
+newForm?.addEventListener("click", ({ target }) => {
+  if (target.name === "start") newForm.querySelector("[data-preselected]")?.removeAttribute("data-preselected");
+});
+newForm?.addEventListener("input", ({ target }) => {
+  const preselected = newForm.querySelector("[data-preselected] :checked:default");
+  if (preselected && ["file", "text"].includes(target.name)) preselected.checked = false;
 });
 
 // Open sections stay open when the preview is updated.

@@ -38,8 +38,9 @@ def start(author, consumer_team, provider_team):
     for name, text in answers.items():
         page.locator(f"#{name}").fill(text)
     page.get_by_label("Criticality").select_option("high")
-    page.get_by_label("Other (full template)").check()
-    author.input_count += len(answers) + 2
+    page.locator("summary", has_text="More").click()
+    page.get_by_label("REST, gRPC and events").check()
+    author.input_count += len(answers) + 3
     author.press("Continue")
     expect(page.locator("#draft-bar")).to_contain_text("Click a value and type")
 

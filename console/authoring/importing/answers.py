@@ -24,12 +24,15 @@ TEXT_FIELDS = (
     "impact",
     "rto",
     "rpo",
-    "own",
-    "other",
+    "consumer",
+    "provider",
+    "through",
+    "address",
+    "protocol_name",
     "paths",
     "topic",
 )
-SELECT_FIELDS = ("type", "described", "contract", "format", "main", "envelope")
+SELECT_FIELDS = ("type", "described", "contract", "format", "main", "envelope", "kind", "written_by")
 CHOICES = {
     "type": tuple((kind, labels.format_choice(kind)) for kind in get_args(IntegrationType)),
     "criticality": (
@@ -61,8 +64,15 @@ class Answers:
     rpo: str = ""
     topic: str = ""
     envelope: str = ""
-    own: str = ""
-    other: str = ""
+    consumer: str = ""
+    provider: str = ""
+    through: str = ""
+    kind: str = ""
+    address: str = ""
+    written_by: str = ""
+    protocol_name: str = ""
+    given: Collection[str] = ()
+    """The names of the answers that come from *New integration*. The preview doesn't ask for them again."""
     described: str = ""
     contract: str = ""
     format: str = ""
@@ -80,7 +90,9 @@ class Answers:
     spellings: dict[str, str] = field(default_factory=dict)
     """By slug, the typed names of systems that the slug can't spell."""
     teams: Mapping[str, str] = field(default_factory=dict)
-    """The slugs of new systems, each with that of the chosen team."""
+    """The slugs of new systems, each with its team as typed."""
+    external: Collection[str] = ()
+    """The slugs of the new systems that another company runs."""
     environments: Mapping[str, str] = field(default_factory=dict)
     """The environment chosen for each base URL."""
     removed: Collection[str] = ()
@@ -94,7 +106,7 @@ class Answers:
             for name in (*TEXT_FIELDS, *SELECT_FIELDS)
         }
         values |= {"contract": names.derive_slug(values["contract"]), "spellings": {}}
-        for side in ("own", "other"):
+        for side in ("consumer", "provider", "through"):
             typed = values[side]
             values[side] = typed and names.derive_slug(find_system_slug(typed))
             if typed != values[side]:
@@ -107,7 +119,10 @@ class Answers:
         values["ticked_lines"] = set(map(parse_number, " ".join(post.getlist("setting")).split()))
         values["environments"] = {name.removeprefix("url:"): post[name] for name in post if name.startswith("url:")}
         values["removed"] = set(post.getlist("remove"))
-        values["teams"] = {name.removeprefix("team:"): post[name] for name in post if name.startswith("team:")}
+        teams = {name.removeprefix("team:"): post[name] for name in post if name.startswith("team:")}
+        values["teams"] = {system: team.replace("\x00", "").strip() for system, team in teams.items()}
+        values["external"] = {name.removeprefix("external:") for name in post if name.startswith("external:")}
+        values["given"] = tuple(post.get("given", "").split())
         side_for_all = post.get("all")
         take: dict[str, Side] = {
             name.removeprefix("take:"): "theirs" if (side_for_all or value) == "theirs" else "mine"
@@ -123,5 +138,4 @@ class Answers:
     @property
     def sides(self) -> Sides:
         role: Role = "consumer" if self.described == "consumer" else "provider"
-        provider, consumer = (self.own, self.other) if role == "provider" else (self.other, self.own)
-        return Sides(provider, consumer, role)
+        return Sides(self.provider, self.consumer, role)

@@ -8,6 +8,7 @@ from typing import Any
 
 from console.authoring.importing import dropped_items, event_answers, graphql_ticks, matching, repeated_imports
 from console.authoring.importing.answers import Answers
+from console.authoring.importing.overruling import Overruling
 from registry.design import diff
 from registry.design.merge import Conflict
 from registry.design.record import SECTIONS, DesignRecord, documents
@@ -46,6 +47,8 @@ class Preview:
     """The names of all environments, by slug."""
     dropped: dict[str, str]
     """By pointer, the names of the draft's items that only an earlier file had."""
+    differences: list[str]
+    """Sentences on where the file differs from what the person has typed."""
 
     @property
     def document(self) -> dict[str, Any]:
@@ -56,27 +59,45 @@ class Preview:
         return diff.compare(self.before, self.record)
 
     def build_new_systems(self) -> list[System]:
-        """Return the imported parties that the catalog lacks, unsaved. They get their team if the catalog has it."""
+        """Return the imported systems that the catalog lacks, unsaved. They get their team if the catalog has it."""
         spellings = self.parsed.spellings | self.answers.spellings
-        team_slugs = {party.system: party.team for party in self.record.parties}
-        slugs = {party.system for party in self.imported.parties if party.system and party.system in team_slugs}
-        slugs -= set(System.objects.filter(slug__in=slugs).values_list("slug", flat=True))
-        teams = Team.objects.in_bulk([team_slugs[slug] for slug in slugs if team_slugs[slug]], field_name="slug")
+        team_slugs = self._map_teams()
+        slugs = {party.system for party in self.imported.parties} | {self.answers.through}
+        new_slugs = slugs.intersection(team_slugs).difference(
+            System.objects.filter(slug__in=team_slugs).values_list("slug", flat=True)
+        )
+        teams = Team.objects.in_bulk([team_slugs[slug] for slug in team_slugs if slug in new_slugs], field_name="slug")
         return [
-            System(slug=slug, name=spellings.get(slug, slug)[:MAX_NAME_LENGTH], team=teams.get(team_slugs[slug]))
-            for slug in sorted(slugs)
+            System(
+                slug=slug,
+                name=spellings.get(slug, slug)[:MAX_NAME_LENGTH],
+                team=teams.get(team_slugs[slug]),
+                is_external=slug in self.answers.external,
+            )
+            for slug in sorted(team_slugs)
+            if slug in new_slugs
         ]
 
-    def build_new_teams(self, new_systems: Iterable[System]) -> dict[str, Team]:
-        """Return the teams that the file names for these systems and that the catalog lacks, unsaved, by system."""
-        slugs = {system.slug for system in new_systems if not system.team}
-        return {
-            party.system: Team(
-                slug=party.team, name=self.parsed.spellings.get(party.team, party.team)[:MAX_NAME_LENGTH]
-            )
-            for party in self.record.parties
-            if party.system in slugs and party.team
-        }
+    def name_new_teams(self, new_systems: Iterable[System]) -> dict[str, str]:
+        """Return the names of these systems' teams that the catalog lacks, by system."""
+        team_slugs = self._map_teams()
+        team_names = {}
+        for system in new_systems:
+            if not system.team and (team := team_slugs[system.slug]):
+                team_names[system.slug] = self.answers.teams.get(system.slug) or self.parsed.spellings.get(team, team)
+        return team_names
+
+    @property
+    def typed_teams(self) -> dict[str, str]:
+        """The teams that were typed for the record's systems, by system."""
+        return {slug: self.answers.teams[slug] for slug in self._map_teams() if self.answers.teams.get(slug)}
+
+    def _map_teams(self) -> dict[str, str]:
+        """Return the slug of each party's team, and that of the typed middleware."""
+        team_slugs = {party.system: party.team or "" for party in self.record.parties if party.system}
+        if through := self.answers.through:
+            team_slugs.setdefault(through, matching.find_team_slug(self.answers.teams.get(through, "")))
+        return team_slugs
 
     @property
     def has_unticked_settings(self) -> bool:
@@ -118,23 +139,25 @@ class Preview:
 
 
 @uploads.convert_errors()
-def build_preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> Preview:
-    """Preview the import with the answers so far, or with None when it is first opened. Raises Invalid for unreadable
-    files.
+def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, is_first: bool = False) -> Preview:
+    """Preview the import with the answers so far. Raises Invalid for unreadable files.
+
+    When the preview `is_first` opened, the file and the draft propose the answers that are missing.
     """
     before = draft.record if draft else None
-    effective = answers or Answers(format=upload.format)
-    parsed = _read(upload, effective, before)
-    if draft and answers is None and parsed.format == "graphql":
+    effective = answers
+    parsed = _read(upload, Answers(format=answers.format) if is_first else answers, before)
+    if draft and is_first and parsed.format == "graphql":
         effective = replace(effective, only=graphql_ticks.recall_ticks(draft, parsed))
         parsed = _read(upload, effective, before) if effective.only else parsed
     guessed = importers.guess_sides(parsed)
     document = parsed.document
     if guessed is not None:
-        if answers is None:
-            sides = matching.match_sides(guessed, parsed, before)
-            effective = replace(effective, own=sides.own, other=sides.other, described=sides.described or "")
-        systems = matching.load_systems(effective.own, effective.other)
+        if is_first:
+            sides = matching.match_sides(guessed, answers.sides, parsed, before)
+            described = sides.described or ""
+            effective = replace(effective, consumer=sides.consumer, provider=sides.provider, described=described)
+        systems = matching.load_systems(effective.consumer, effective.provider)
         affects_event_names = effective.sides != guessed or any(system.get("contact") for system in systems.values())
         if (parsed.format == "asyncapi" or "events" in document) and affects_event_names:
             parsed = _read(upload, effective, before, systems)
@@ -142,20 +165,27 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         document = importers.apply_sides(parsed.document, guessed, effective.sides, systems, guesses_groups=False)
         repeated_imports.drop_catalog_details(document, before, systems)
         document = event_answers.apply(document, effective.topic, effective.envelope, effective.sides)
-    if answers is None:
-        purpose = "" if draft else document.get("overview", {}).get("purpose", "")
-        contract = matching.find_target_contract(document, before)
-        effective = replace(effective, name=parsed.title, purpose=purpose, contract=contract)
+    if is_first:
+        effective = _propose_answers(effective, parsed, document, before)
+    overruling = Overruling(effective, parsed)
     ticked = [copy.deepcopy(offer.document) for offer in parsed.suggestions if offer.key in effective.accepted]
     matching.match_systems(document, parsed.spellings)
     answered = importers.merge(
         _apply_answers(document, effective, asks_for_purpose=not before and _asks_for_purpose(parsed)), *ticked
     )
     document = answered.document
+    if not draft:
+        if guessed is None:
+            document = overruling.replace_parties(document)
+        else:
+            overruling.compare_title()
+        overruling.compare_overview()
+        document = overruling.apply_kind(document)
     asked_roles = matching.ROLES if guessed else ()
-    if parsed.format == "markdown":
+    if parsed.format == "markdown" or (not guessed and effective.given):
         stated = matching.find_stated_sides(parsed.document, before)
         asked_roles = tuple(role for role in matching.ROLES if role not in stated)
+        stated |= {role: getattr(effective, role) for role in stated if not draft and getattr(effective, role)}
         document = matching.add_sides(document, stated, effective.sides) if asked_roles or ticked else document
     if matching.has_one_contract(document):
         document = updates.rename_contract(document, effective.contract)
@@ -169,6 +199,8 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         urls = place_base_urls(
             document, before, stated_urls=stated_urls, choices=effective.environments, environments=environments
         )
+    if not draft:
+        urls = overruling.apply_to_contracts(document, urls)
     if ticked and not (before and before.overview.type):
         document = _add_implied_type(document)
     ticked_record = before
@@ -192,6 +224,19 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         urls=urls,
         environments=environments,
         dropped=dropped,
+        differences=overruling.differences,
+    )
+
+
+def _propose_answers(
+    answers: Answers, parsed: ImportResult, document: dict[str, Any], before: DesignRecord | None
+) -> Answers:
+    purpose = "" if before else document.get("overview", {}).get("purpose", "")
+    return replace(
+        answers,
+        name=answers.name or parsed.title,
+        purpose=answers.purpose or purpose,
+        contract=answers.contract or matching.find_target_contract(document, before),
     )
 
 
@@ -218,11 +263,11 @@ def _read(
     before: DesignRecord | None,
     systems: Mapping[str, Mapping[str, str]] | None = None,
 ) -> ImportResult:
-    contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.own, answers.other)]
+    contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.sides.own, answers.sides.other)]
     emails = re.findall(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", " ".join(contacts))
     domain = next((owner for email in emails if (owner := importers.guess_domain(email, []))), "")
     only = (*answers.only, *uploads.split_selection(answers.paths))
-    sides = answers.sides if answers.own else Sides()
+    sides = answers.sides if answers.sides.own else Sides()
     options = ImportOptions(only=only, without=answers.without, main=answers.main, sides=sides, domain=domain)
     options = replace(options, ticked_lines=answers.ticked_lines)
     parsed = uploads.read(bytes(upload.content), upload.filename, answers.format or upload.format, options)
@@ -237,7 +282,7 @@ def _asks_for_purpose(parsed: ImportResult) -> bool:
 def _apply_answers(document: dict[str, Any], answers: Answers, *, asks_for_purpose: bool) -> dict[str, Any]:
     updated = dict(document)
     overview = {"type": answers.type, "criticality": answers.criticality, "impact_if_down": answers.impact}
-    if asks_for_purpose:
+    if asks_for_purpose or answers.purpose:
         # The form was prefilled with the purpose from the file, so its value replaces that purpose even if it is empty.
         updated["overview"] = {name: value for name, value in updated.get("overview", {}).items() if name != "purpose"}
         overview["purpose"] = answers.purpose

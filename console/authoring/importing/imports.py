@@ -16,7 +16,14 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
-from console.authoring.importing import graphql_ticks, import_preview, live_settings, summaries
+from console.authoring.importing import (
+    first_answers,
+    graphql_ticks,
+    import_preview,
+    live_settings,
+    questions,
+    summaries,
+)
 from console.authoring.importing.answers import CHOICES, Answers
 from console.authoring.importing.import_preview import Preview
 from console.authoring.importing.summaries import FileLines
@@ -37,7 +44,7 @@ from registry.design.rules.texts import unread_text
 from registry.formats import importers
 from registry.formats.importers.stated_values import keep_stated_values
 from registry.models import Integration, Person, Revision, System, Team, Upload
-from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
+from registry.services.authoring import attachments, descriptions, integrations, revisions, starting, uploads, verdicts
 from registry.services.catalog import entries
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
 from registry.support.names import derive_slug
@@ -125,16 +132,17 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
     except Invalid as error:
         field_problems = {problem.path.split(".")[0]: problem for problem in error.problems}
         return _render_preview(request, preview, None, wrong=field_problems)
+    first_answers.forget(request, preview.upload)
     findings = check(preview.record, entries.load_catalog(preview.record))
     errors = [finding for finding in findings if finding.severity == Severity.ERROR]
     created = f"Draft 0.1 of {integration.name} was created from {preview.upload.filename}."
-    questions = [finding for finding in findings if finding.code in unread_text.CODES]
+    unread = [finding for finding in findings if finding.code in unread_text.CODES]
     if preview.has_unticked_settings and not errors:
         messages.warning(request, f"{created} {UNTICKED}")
         return redirect("design", integration.slug)
-    if questions and not errors:
+    if unread and not errors:
         messages.warning(request, f"{created} {UNREAD}")
-        return redirect(build_field_url(integration, questions[0].path))
+        return redirect(build_field_url(integration, unread[0].path))
     messages.success(request, f"{created} {_describe_next_step(errors)}")
     if errors:
         return redirect(build_field_url(integration, errors[0].path))
@@ -144,6 +152,7 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
 def _create_each(request: PageRequest, previews: list[Preview]) -> HttpResponse:
     with transaction.atomic():
         names = [_create(preview, by=get_user(request)).name for preview in previews]
+    first_answers.forget(request, previews[0].upload)
     messages.success(request, f"Drafts were created from {previews[0].upload.filename}: {join_words(names)}.")
     return redirect(reverse("integrations", query={"order": "-created"}))
 
@@ -168,13 +177,14 @@ def _create(preview: Preview, *, by: Person) -> Integration:
 
 def _store_references(preview: Preview, *, by: Person) -> None:
     systems = preview.build_new_systems()
-    teams = preview.build_new_teams(systems)
+    teams = {
+        slug: starting.find_or_add_team(name, path=f"the team of {slug}", by=by)
+        for slug, name in preview.typed_teams.items()
+    }
     for system in systems:
-        team = teams.get(system.slug)
-        if team and preview.answers.teams.get(system.slug) == team.slug and permissions.may_manage_catalog(by):
-            system.team = entries.save_team(slug=team.slug, name=team.name, by=by)
+        team = teams.get(system.slug, system.team)
         with suppress(NotAllowed):  # The catalog has it, hidden from an external user.
-            entries.save_system(slug=system.slug, name=system.name, team=system.team, by=by)
+            entries.save_system(slug=system.slug, name=system.name, team=team, is_external=system.is_external, by=by)
     attachments.store_imported(preview.parsed.attachments, preview.record)
 
 
@@ -256,14 +266,18 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
 def _preview_or_save(
     request: PageRequest, key: uuid.UUID, draft: Revision | None, retry_url: str, *, saves: bool = False
 ) -> HttpResponse:
-    upload = _find_upload(request, key)
+    upload = find_upload(request, key)
     if upload is None:
         return render_expired(request, retry_url)
-    answers = Answers.from_post(request.POST) if request.method == "POST" else None
+    is_first = request.method != "POST"
+    if not is_first:
+        answers = Answers.from_post(request.POST)
+    else:
+        answers = Answers(format=upload.format) if draft else first_answers.recall_answers(request, upload)
     try:
-        preview = import_preview.build_preview(upload, answers, draft)
+        preview = import_preview.build_preview(upload, answers, draft, is_first=is_first)
     except Invalid as error:
-        return _render_page(request, upload, answers or Answers(format=upload.format), draft, problems=error.problems)
+        return _render_page(request, upload, answers, draft, problems=error.problems)
     # When htmx refreshes the preview, it also sends the last pressed button.
     if not saves or request.htmx:
         return _render_preview(request, preview, draft)
@@ -272,7 +286,7 @@ def _preview_or_save(
     return _save_import(request, preview, draft) if draft else _create_integration(request, preview)
 
 
-def _find_upload(request: PageRequest, key: uuid.UUID) -> Upload | None:
+def find_upload(request: PageRequest, key: uuid.UUID) -> Upload | None:
     by = get_user(request)
     permissions.require_importer(by)
     upload = uploads.find(key, by=by)
@@ -297,6 +311,7 @@ def _render_page(
         "answers": answers,
         "formats": importers.IMPORTERS,
         "choices": CHOICES,
+        "questions": questions.arrange(answers, context.get("preview"), is_new=draft is None),
         "systems": System.objects.values_list("slug", "name")[:MAX_SUGGESTIONS],
     }
     if draft is not None:
@@ -324,8 +339,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     new_systems = {system.slug: system for system in preview.build_new_systems()}
     pending = {f"attachments{format_key_step(name)}.sha256" for name in names}
     pending |= {f"parties{format_key_step(slug)}.system" for slug in new_systems}
-    new_teams = preview.build_new_teams(new_systems.values())
-    pending |= {f"parties{format_key_step(slug)}.team" for slug in new_teams if preview.answers.teams.get(slug)}
+    pending |= {f"parties{format_key_step(slug)}.team" for slug in preview.typed_teams}
     findings = [finding for finding in findings if not {finding.path, *finding.further_paths} <= pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
     comparison = Comparison(
@@ -348,9 +362,8 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "missing": summaries.summarize_missing(findings, Severity.ERROR),
         "doubtful": summaries.summarize_missing(findings, Severity.WARNING),
         "new_systems": new_systems,
-        "new_teams": new_teams,
-        "may_add_teams": bool(new_teams) and permissions.may_manage_catalog(get_user(request)),
-        "teams": Team.objects.values_list("slug", "name"),
+        "team_questions": questions.list_team_questions(preview, new_systems.values(), by=get_user(request)),
+        "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
         "graphql_boxes": graphql_ticks.list_boxes(preview.parsed, preview.answers.only),
         "operations": sum(group.count for group in preview.parsed.groups),
     }
@@ -360,7 +373,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
 @require_safe
 def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Show the lines of the file around a given line, each with how it was imported."""
-    stored_upload = _find_upload(request, upload)
+    stored_upload = find_upload(request, upload)
     if stored_upload is None:
         return render_expired(request, reverse("integration-new"))
     draft = derive_slug(request.GET.get("draft", "")[:100])

@@ -8,10 +8,14 @@ from typing import Any
 from registry.design.record import DesignRecord, documents
 from registry.design.record.base import is_slug
 from registry.formats.importers import ImportResult, Role, Sides
-from registry.models import System, Team
+from registry.formats.importers.base import OPPOSITE
+from registry.models import System
+from registry.services.authoring import starting
 from registry.support import names
 
 ROLES: tuple[Role, ...] = ("consumer", "provider")
+TWO_SIDED_FORMATS = ("asyncapi", "event")
+"""The formats that may describe the consumer as well as the provider."""
 COMMON_WORDS = ("api", "apis", "app", "service", "services", "kafka", "events", "rest", "grpc", "http", "svc", "server")
 """Words that are ignored when a system's name in a file is matched with the catalog."""
 
@@ -45,12 +49,20 @@ def load_systems(*slugs: str) -> dict[str, dict[str, str]]:
     }
 
 
-def assign_teams(document: dict[str, Any], team_slugs: Mapping[str, str]) -> None:
-    teams = Team.objects.in_bulk(list(filter(None, map(names.derive_slug, team_slugs.values()))), field_name="slug")
+def assign_teams(document: dict[str, Any], typed_teams: Mapping[str, str]) -> None:
+    """A team that the catalog lacks gets the slug under which it will be added."""
     for party in document.get("parties", []):
-        if team := teams.get(team_slugs.get(party.get("system"), "")):
+        typed = typed_teams.get(party.get("system"), "")
+        if team := starting.find_team(typed):
             party["team"] = team.slug
             party |= {"contact": team.contact} if team.contact and "contact" not in party else {}
+        elif slug := names.derive_slug(typed):
+            party["team"] = slug
+
+
+def find_team_slug(name: str) -> str:
+    team = starting.find_team(name)
+    return team.slug if team else names.derive_slug(name)
 
 
 def match_systems(document: dict[str, Any], spellings: Mapping[str, str]) -> None:
@@ -91,15 +103,20 @@ def has_one_contract(document: dict[str, Any]) -> bool:
     return any(contract_names[:1]) and contract_names[1:] in ([], [f"{contract_names[0]}-webhooks"])
 
 
-def match_sides(guessed: Sides, parsed: ImportResult, before: DesignRecord | None) -> Sides:
-    """Take the parties from the draft, or else guess them from the file and match them with the catalog."""
+def match_sides(guessed: Sides, typed: Sides, parsed: ImportResult, before: DesignRecord | None) -> Sides:
+    """Take the parties from the draft or as typed. Otherwise guess the described one, and match it with the catalog."""
     role: Role = guessed.described or "provider"
-    systems_by_role = {party.role: party.system or "" for party in reversed(before.parties)} if before else {}
+    systems = {party.role: party.system or "" for party in reversed(before.parties)} if before else {}
+    systems |= {side: getattr(typed, side) for side in ROLES if getattr(typed, side)}
     # If no slug can be made from the title, the importer's guess is a generic word, which names no system.
     guess = guessed.own if names.slugify(parsed.title) or not parsed.title else ""
-    own_system = systems_by_role.get(role) or find_closest_system(guess, System.objects.values_list("slug", flat=True))
-    other_system = systems_by_role.get("consumer" if role == "provider" else "provider", "")
-    return Sides(own_system, other_system, role) if role == "provider" else Sides(other_system, own_system, role)
+    opposite = systems.get(OPPOSITE[role], "")
+    if opposite and not before and find_closest_system(guess, filter(None, systems.values())) == opposite:
+        # Either side may have written the description of its messages. An API is always its provider's.
+        role, guess = OPPOSITE[role] if parsed.format in TWO_SIDED_FORMATS else role, ""
+    if not systems.get(role):
+        systems[role] = find_closest_system(guess, System.objects.values_list("slug", flat=True))
+    return Sides(systems.get("provider", ""), systems.get("consumer", ""), role)
 
 
 def find_stated_sides(document: dict[str, Any], before: DesignRecord | None) -> dict[Role, str]:

@@ -102,9 +102,9 @@ class KnownParts:
     def build_template(self) -> Template:
         """Return a template with a place for each contract, which `fill` completes."""
         if not self.contracts:
-            return Template("events", "", "", "asynchronous")
+            return Template("events", "", "asynchronous")
         protocols = tuple(contract.get("protocol", "other") for contract in self.contracts)
-        return Template("known", "", "", "bidirectional" if self.events else "synchronous", protocols)
+        return Template("known", "", "bidirectional" if self.events else "synchronous", protocols)
 
     def fill(self, document: Plain) -> None:
         for contract, known_fields in zip(document["contracts"], self.contracts, strict=True):

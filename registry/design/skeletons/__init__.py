@@ -7,6 +7,7 @@ from typing import Any
 
 import yaml
 
+from ..record.protocols import get_traits
 from ..writing.grpc import respell_grpc_address
 from ..writing.new_items import name_contract
 
@@ -26,8 +27,8 @@ NO_DETAILS = ContractDetails()
 class Template:
     name: str
     title: str
-    summary: str
     type: str
+    """Empty if the kind doesn't decide it."""
     protocols: tuple[str, ...] = ()
     """One for each contract."""
 
@@ -48,74 +49,50 @@ class Template:
             contracts.append({"name": name_contract(slug, protocol), "protocol": protocol, **sides})
         if self.name == "two-way":
             outward, back = contracts
-            outward.update(name=name_contract(slug, "out"), address=address)
+            outward.update(name=name_contract(slug, "out"))
             back.update(
                 name=name_contract(slug, "back"), consumer=sides.get("provider"), provider=sides.get("consumer")
             )
-            outward["protocol_name"] = back["protocol_name"] = details.protocol_name
-        elif self.protocols == ("file",):
-            contracts[0]["definition"] = {"location": address, "written_by": details.written_by}
-        elif address:
-            if self.protocols[0] == "grpc":
-                address = respell_grpc_address(address)
-            contracts[0]["base_urls"] = [{"environment": environment, "url": address}]
-        return {"overview": {"type": self.type}, "parties": [dict(party) for party in parties], "contracts": contracts}
+        for contract in contracts:
+            if contract["protocol"] == "other":
+                contract["protocol_name"] = details.protocol_name
+            elif self.protocols == ("file",):
+                contract["definition"] = {"written_by": details.written_by}
+        if address:
+            place_address(contracts[0], environment, address)
+        document: dict[str, Any] = {"parties": [dict(party) for party in parties], "contracts": contracts}
+        if self.name == "saga":
+            document["saga"] = {"orchestrator": sides.get("consumer"), "steps": [{"service": sides.get("provider")}]}
+        return {"overview": {"type": self.type} if self.type else {}} | document
 
 
 TEMPLATES = (
-    Template(
-        "rest", "REST calls", "One system calls another over HTTPS and waits for the answer.", "synchronous", ("rest",)
-    ),
-    Template(
-        "grpc",
-        "gRPC calls",
-        "One service calls another by a .proto definition, unary or streaming.",
-        "synchronous",
-        ("grpc",),
-    ),
-    Template("graphql", "GraphQL", "One system queries another's graph over HTTPS.", "synchronous", ("graphql",)),
-    Template(
-        "events", "Events", "One system publishes what happened; others read it when they are ready.", "asynchronous"
-    ),
-    Template(
-        "bidirectional",
-        "Calls one way, events back",
-        "One system calls another and receives the result later as events.",
-        "bidirectional",
-        ("rest",),
-    ),
-    Template(
-        "webhooks",
-        "Calls one way, webhooks back",
-        "One system calls an API, often a vendor's, and gets its events by webhook.",
-        "bidirectional",
-        ("rest",),
-    ),
-    Template(
-        "websocket",
-        "WebSocket",
-        "A connection stays open; either side sends frames as things happen.",
-        "bidirectional",
-        ("websocket",),
-    ),
-    Template(
-        "files", "Files", "One system connects to another, and uploads or fetches files.", "file_based", ("file",)
-    ),
-    Template(
-        "two-way",
-        "Both ways, any protocol",
-        "Each system sends to the other, as with HL7.",
-        "bidirectional",
-        ("other", "other"),
-    ),
-    Template(
-        "complete",
-        "Other (full template)",
-        "A REST and a gRPC contract, and events, as in the Integration Design Document.",
-        "bidirectional",
-        ("rest", "grpc"),
-    ),
+    Template("rest", "REST", "synchronous", ("rest",)),
+    Template("graphql", "GraphQL", "synchronous", ("graphql",)),
+    Template("grpc", "gRPC", "synchronous", ("grpc",)),
+    Template("websocket", "WebSocket", "bidirectional", ("websocket",)),
+    Template("events", "Events", "asynchronous"),
+    Template("amqp", "AMQP", "asynchronous", ("amqp",)),
+    Template("files", "Files", "file_based", ("file",)),
+    Template("saga", "Saga", ""),
+    Template("webhooks", "REST, webhooks back", "bidirectional", ("rest",)),
+    Template("bidirectional", "REST, events back", "bidirectional", ("rest",)),
+    Template("other", "Another protocol", "", ("other",)),
+    Template("two-way", "Another, both ways", "bidirectional", ("other", "other")),
+    Template("complete", "REST, gRPC and events", "bidirectional", ("rest", "grpc")),
 )
+
+
+def place_address(contract: dict[str, Any], environment: str, address: str) -> None:
+    """Put the provider's address where the contract's protocol has it."""
+    traits = get_traits(contract.get("protocol"))
+    if traits.operation == "file":
+        contract["definition"] = contract.get("definition", {}) | {"location": address}
+    elif traits.is_free_form:
+        contract["address"] = address
+    else:
+        url = respell_grpc_address(address) if contract.get("protocol") == "grpc" else address
+        contract["base_urls"] = [{"environment": environment, "url": url}]
 
 
 def find_template(name: str) -> Template | None:

@@ -73,14 +73,14 @@ def start(
         raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])
     # Calls and uploads go from the consumer to the provider. Events and downloads go the other way.
     kind = template.name if template else ""
-    is_reversed = kind == "events" or (kind == "files" and details.written_by == "provider")
+    is_reversed = kind in ("events", "amqp") or (kind == "files" and details.written_by == "provider")
     ends = resolver.systems[::-1] if is_reversed else resolver.systems
     if not name and len(ends) == 2:
         name = (" and " if kind == "two-way" else " to ").join(system.name for system in ends)[:MAX_LINE_LENGTH]
     slug = slug or derive_slug(name) or derive_slug(" to ".join(system.slug for system in ends))
     document: dict[str, Any] = {"parties": parties} if ends else {}
     if template:
-        environment = _choose_production() if address else ""
+        environment = choose_production() if address else ""
         document = template.build_document(
             slug or "new", parties=parties, environment=environment, address=address, details=details
         )
@@ -123,7 +123,7 @@ def start_copy(
         resolver.validator.add_error("address", "only fits a copy with one contract", "Enter it in the draft.")
     resolver.validator.raise_if_invalid()
     if address:
-        contract, production = document["contracts"][0], _choose_production()
+        contract, production = document["contracts"][0], choose_production()
         other_urls = [row for row in contract.get("base_urls", ()) if row.get("environment") != production]
         contract["base_urls"] = [*other_urls, {"environment": production, "url": address}]
     document["overview"] = document.get("overview", {}) | overview
@@ -140,13 +140,33 @@ def find_system(name: str) -> System | None:
         return None
 
 
+def find_team(name: str) -> Team | None:
+    """Return the team that a typed name means, if that is clear."""
+    try:
+        return _find(Team, name, "")
+    except Invalid:
+        return None
+
+
+@transaction.atomic
+def find_or_add_team(name: str, *, path: str, by: Person) -> Team:
+    """Return the team that a typed name means. A refusal is about `path`."""
+    resolver = _Resolver(by)
+    name = resolver.validator.clean_line(path, name)
+    resolver.validator.raise_if_invalid()
+    team = _find(Team, name, path) or resolver.add_team(path, name)
+    resolver.validator.raise_if_invalid()
+    assert team is not None
+    return team
+
+
 def _find_only_team(systems: dict[Side, System | None]) -> str:
     """Return the team that is enough for both sides if the user works alone, or else an empty string."""
     teams = [side.team or (system.team.slug if system and system.team else "") for side, system in systems.items()]
     return next(filter(None, teams), "") if Organisation.load_review_mode() == ReviewMode.ALONE else ""
 
 
-def _choose_production() -> str:
+def choose_production() -> str:
     environments = load_environments()
     return max(environments, key=environments.__getitem__, default="production")
 
@@ -185,7 +205,7 @@ class _Resolver:
         team_name = self.validator.clean_line(team_path, side.team, required=False)
         if not system_name or len(self.validator.problems) > problem_count:
             return {"role": side.role}
-        if team_name and not (team := team or self._add_team(team_path, team_name)):
+        if team_name and not (team := team or self.add_team(team_path, team_name)):
             return {"role": side.role}
         system = system or self._add_system(side, system_name, team)
         if system is None:
@@ -205,7 +225,7 @@ class _Resolver:
             fix = "Clear the box, or ask an administrator to change the system."
             self.validator.add_error(side.role, "is in the catalog as one of your own systems", fix)
 
-    def _add_team(self, path: str, name: str) -> Team | None:
+    def add_team(self, path: str, name: str) -> Team | None:
         if not permissions.may_manage_catalog(self.by):
             self.validator.add_error(path, "is not in the catalog", "Choose a team, or ask an administrator to add it.")
             return None

@@ -29,7 +29,7 @@ def load_document(integration: Integration) -> dict[str, Any]:
 
 
 def test_a_new_integration_begins_blank_or_as_a_copy(browser: Client, integration: Integration) -> None:
-    response = browser.post("/integrations/new/", {"name": "Orders → stock", "slug": "", "project": "", "copy": ""})
+    response = browser.post("/integrations/new/", {"name": "Orders → stock", "start": "blank", "copy": ""})
     assert response["Location"] == "/integrations/orders-to-stock/design/"
     assert load_document(Integration.objects.get(slug="orders-to-stock")) == {}
     browser.post("/integrations/new/", {"name": "Copy", "slug": "copy", "copy": integration.slug})
@@ -56,10 +56,11 @@ def test_copy_source_is_a_text_field_with_many_integrations(
         ({"name": "X", "slug": "x", "copy": "gone"}, "No longer exists"),
         ({"name": "X\x07", "slug": "x"}, "Contains a character that cannot be displayed"),
         ({}, "Provider: Is missing"),
+        ({"name": "X", "start": ""}, "Choose a protocol, or a file that describes it."),
     ],
 )
 def test_new_integration_form_shows_field_errors(browser: Client, typed: dict[str, str], problem: str) -> None:
-    page = browser.post("/integrations/new/", typed)
+    page = browser.post("/integrations/new/", {"start": "" if "copy" in typed else "rest"} | typed)
     assert page.status_code == 400
     assert problem in browsing.text(page).replace(" :", ":")
     assert browsing.form(page, "begin")["name"] == typed.get("name", "")

@@ -11,12 +11,10 @@ NEW = "/integrations/new/"
 IMPORT_INTO_DRAFT = "/integrations/orders-to-payments/import/"
 
 
-def upload_file(browser: Client, content: str | bytes, name: str = "file.yaml", url: str = NEW) -> Any:
-    """Upload a file and return the resulting page."""
+def upload_file(browser: Client, content: str | bytes, name: str = "file.yaml", url: str = NEW, **typed: str) -> Any:
+    """Upload a file, with what is typed in the same form, and return the resulting page."""
     data = content.encode() if isinstance(content, str) else content
-    return browser.post(
-        url, {"start": "rest", "text": "", "format": "", "file": SimpleUploadedFile(name, data)}, follow=True
-    )
+    return browser.post(url, {"text": "", "format": "", "file": SimpleUploadedFile(name, data)} | typed, follow=True)
 
 
 def resubmit(browser: Client, page: Any, **said: Any) -> Any:

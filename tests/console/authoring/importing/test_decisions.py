@@ -6,6 +6,7 @@ from bs4 import BeautifulSoup
 from registry.formats.importers import ImportOptions, read
 from registry.models import System, Team
 from tests.console.authoring.importing.previews import resubmit, upload_file
+from tests.console.browsing import form
 from tests.landscape import get_group
 from tests.registry.formats.importers.documents.document_shapes import CONTRACT
 
@@ -87,9 +88,12 @@ def test_only_an_administrator_adds_the_team_that_a_document_names(client, ann, 
         ann.groups.add(get_group("administrators"))
     client.force_login(ann)
     page = upload_file(client, f"{CONTRACT}{PARTIES}", "a.md")
-    assert ("New team: Shop Floor" in select_text(page, "#preview")) == is_administrator
+    assert form(page)["team:till"] == ("Shop Floor" if is_administrator else "")
     assert ("Ask an administrator" in select_text(page, "#preview")) != is_administrator
-    resubmit(client, page, name="Prices", create="1", **{"team:till": "shop-floor"})
+    if not is_administrator:
+        refused = resubmit(client, page, name="Prices", create="1", **{"team:till": "Shop Floor"})
+        assert "The team of till is not in the catalog." in select_text(refused, "main")
+    resubmit(client, page, name="Prices", create="1")
     assert Team.objects.filter(name="Shop Floor").exists() == is_administrator
     assert bool(System.objects.get(slug="till").team) == is_administrator
 

@@ -22,7 +22,7 @@ def open_preview(client, text):
 def import_schema(client, text, ticks):
     url, _ = open_preview(client, text)
     draft = load_revision()
-    answers = {"own": "payment-service", "other": "order-service", "contract": draft.record.contracts[0].name}
+    answers = {"provider": "payment-service", "consumer": "order-service", "contract": draft.record.contracts[0].name}
     assert client.post(url, answers | {"etag": draft.etag, "only": ticks, "create": "1"}).status_code == 302
 
 
@@ -49,7 +49,7 @@ def test_the_next_preview_keeps_the_choice_and_judges_by_it(catalog, ann, is_by_
         keep_by_hand(["card", "pay"], ann)
     _, page = open_preview(client, NEW)
     assert list_ticked(page) == TICKS
-    breaks = read_text(page.select_one("[data-breaking]"))
+    breaks = " ".join(map(read_text, page.select("[data-rating=breaking]")))
     assert "Mutation.pay" in breaks and "audit" not in breaks
     assert "Query.audit" in read_text(page.select_one("[data-unused]"))
     import_schema(client, NEW, TICKS)
@@ -75,7 +75,7 @@ def test_a_large_schema_offers_every_operation_and_names_a_lost_one(catalog, ann
     _, page = open_preview(client, "type Query {" + " ".join(f"field{number}: ID" for number in range(300)) + "}")
     assert len(page.select("[name=only]")) == 301
     assert list_ticked(page) == ["mutation pay not in this file"]
-    assert page.select_one("[data-breaking]")
+    assert page.select_one("[data-rating=breaking]")
 
 
 @pytest.mark.parametrize("name", ["audit", "pay"])

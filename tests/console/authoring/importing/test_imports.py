@@ -129,7 +129,7 @@ def test_invalid_file_shows_an_error_and_is_not_stored(browser: Client, content:
 @pytest.mark.large_input
 def test_hostile_files_break_no_page(browser: Client, name: str, way: str) -> None:
     content = BODIES[name]
-    data: dict[str, Any] = {"bring": "1", "format": ""}
+    data: dict[str, Any] = {"format": ""}
     if way == "file":
         data["file"] = SimpleUploadedFile("a.yaml", content)
     else:
@@ -174,8 +174,8 @@ def test_form_answers_are_saved_in_the_record_and_audit_log(browser: Client) -> 
         browser,
         page,
         name="Orders to vans",
-        own="order-service",
-        other="payment-service",
+        provider="order-service",
+        consumer="payment-service",
         criticality="medium",
         impact="Nobody sees a van.",
         rto="PT4H",
@@ -206,19 +206,24 @@ def test_import_redirects_to_the_first_missing_field(browser: Client) -> None:
 
 def test_duplicate_name_error_keeps_the_form_values(browser: Client, integration: Integration) -> None:
     page = upload_file(browser, read_sample("orders.openapi.yaml"))
-    response = resubmit(browser, page, name="Orders to payments", other="order-service", project="Renewal", create="1")
+    response = resubmit(
+        browser, page, name="Orders to payments", consumer="order-service", project="Renewal", create="1"
+    )
     assert response.status_code == 400
     assert "The slug orders-to-payments is taken." in text(response)
-    assert (form(response)["other"], form(response)["project"]) == ("order-service", "Renewal")
+    assert (form(response)["consumer"], form(response)["project"]) == ("order-service", "Renewal")
 
 
 def test_system_display_names_are_converted_to_slugs(browser: Client) -> None:
     page = resubmit(
-        browser, upload_file(browser, read_sample("orders.openapi.yaml")), own="Gift Cards", other="Payment Service"
+        browser,
+        upload_file(browser, read_sample("orders.openapi.yaml")),
+        provider="Gift Cards",
+        consumer="Payment Service",
     )
-    assert (form(page)["own"], form(page)["other"]) == ("Gift Cards", "Payment Service")
-    assert "payment-service is not in the catalog" not in text(page)
-    assert "gift-cards is not in the catalog. The import adds it" in text(page)
+    assert (form(page)["provider"], form(page)["consumer"]) == ("Gift Cards", "Payment Service")
+    assert "Payment Service is new" not in text(page)
+    assert "Gift Cards is new" in text(page)
     assert not System.objects.filter(slug="gift-cards").exists()
     assert resubmit(browser, page, create="1").status_code == 302
     assert System.objects.get(slug="gift-cards").name == "Gift Cards"
@@ -226,13 +231,13 @@ def test_system_display_names_are_converted_to_slugs(browser: Client) -> None:
 
 def test_catalog_system_is_matched_by_a_similar_name(browser: Client) -> None:
     page = upload_file(browser, read_sample("orders.openapi.yaml").replace("title: Orders API", "title: Payments API"))
-    assert form(page)["own"] == "payment-service"
+    assert form(page)["provider"] == "payment-service"
 
 
 def test_title_is_transliterated_or_leaves_the_system_name_empty(browser: Client) -> None:
     for title, name in (("在庫サービス", ""), ("Заказы", "zakazy")):
         page = upload_file(browser, read_sample("orders.openapi.yaml").replace("title: Orders API", f"title: {title}"))
-        assert form(page)["own"] == name
+        assert form(page)["provider"] == name
 
 
 def test_htmx_preview_refresh_never_creates_an_integration(browser: Client) -> None:
@@ -284,7 +289,7 @@ paths:
 def test_import_adds_to_the_draft_and_keeps_existing_values(browser: Client, integration: Integration) -> None:
     page = upload_file(browser, PAYMENTS, "payments.yaml", IMPORT_INTO_DRAFT)
     assert form(page)["contract"] == "payments-api", "the only REST contract of the draft"
-    assert (form(page)["own"], form(page)["other"]) == ("payment-service", "order-service")
+    assert (form(page)["provider"], form(page)["consumer"]) == ("payment-service", "order-service")
     paths = [change.path for change in page.context["comparison"].changes]
     assert "contracts[payments-api].operations[refund]" in paths
     before = get_current_draft("orders-to-payments").document
@@ -387,7 +392,7 @@ def test_blank_start_creates_an_empty_document(browser: Client) -> None:
 def test_a_schema_by_itself_becomes_an_event_with_both_sides(browser: Client) -> None:
     schema = {"type": "record", "name": "ReturnBooked", "namespace": "com.example.returns", "fields": []}
     page = upload_file(browser, json.dumps(schema), "return.avsc")
-    resubmit(browser, page, name="Returns to stock", own="returns-desk", other="stock", create="1")
+    resubmit(browser, page, name="Returns to stock", provider="returns-desk", consumer="stock", create="1")
     document = get_current_draft("returns-to-stock").document
     [event] = document["events"]
     assert (event["published_by"], event["consumed_by"]) == ("returns-desk", ["stock"])
@@ -396,7 +401,7 @@ def test_a_schema_by_itself_becomes_an_event_with_both_sides(browser: Client) ->
 
 def test_described_system_is_the_consumer_of_its_webhooks(browser: Client) -> None:
     page = upload_file(browser, "openapi: 3.1.0\ninfo: {title: Tills}\nwebhooks: {sale: {post: {}}}\n")
-    resubmit(browser, page, name="Tills to stock", other="stock", create="1")
+    resubmit(browser, page, name="Tills to stock", provider="stock", create="1")
     document = get_current_draft("tills-to-stock").document
     [contract] = document["contracts"]
     assert (contract["consumer"], contract["provider"]) == ("tills", "stock")
@@ -442,7 +447,9 @@ def test_suggestions_are_quoted_and_fill_nothing_unless_ticked(browser: Client) 
 def test_answers_and_ticked_suggestions_make_a_record_whose_page_begins_with_its_text(browser: Client) -> None:
     page = upload_file(browser, FREE_DOCUMENT, "slots.md")
     keys = list_keys(page, "POST /slots")
-    page = resubmit(browser, page, accept=keys, own="payment-service", other="order-service", purpose="Book docks.")
+    page = resubmit(
+        browser, page, accept=keys, provider="payment-service", consumer="order-service", purpose="Book docks."
+    )
     assert page.content.count(b"checked") == len(keys)
     resubmit(browser, page, accept=keys, create="1")
     record = get_current_draft("slot-booking").record
@@ -472,7 +479,7 @@ def test_contradicting_suggestions_are_not_saved(browser: Client) -> None:
 def test_a_suggestion_is_added_to_the_chosen_contract_of_a_draft(browser: Client, integration: Integration) -> None:
     before = get_current_draft(integration.slug).record
     page = upload_file(browser, FREE_DOCUMENT, "slots.md", IMPORT_INTO_DRAFT)
-    assert "Provider system" not in text(page)
+    assert "provider" not in form(page)
     keys = list_keys(page, "POST /slots")
     resubmit(browser, page, accept=keys, contract=before.contracts[0].name, create="1")
     after = get_current_draft(integration.slug).record
@@ -498,7 +505,7 @@ def test_a_system_in_any_script_becomes_a_party_with_its_name(
         System.objects.create(slug=known_slug, name=name)
     content = {"typed": "Text", "stated": PARTIES.format(name)}[way]
     page = upload_file(browser, content, "a.md")
-    page = resubmit(browser, page, name="订单 to Payments", other=name if way == "typed" else "")
+    page = resubmit(browser, page, name="订单 to Payments", consumer=name if way == "typed" else "")
     assert (f"{name} is new" in text(page)) == (not known_slug)
     assert "Correct the name" not in text(page)
     assert System.objects.filter(name=name).exists() == bool(known_slug)
@@ -510,7 +517,7 @@ def test_a_system_in_any_script_becomes_a_party_with_its_name(
 
 
 def test_a_system_without_letters_is_not_dropped_silently(browser: Client) -> None:
-    page = resubmit(browser, upload_file(browser, FREE_DOCUMENT, "slots.md"), other="???", create="1")
+    page = resubmit(browser, upload_file(browser, FREE_DOCUMENT, "slots.md"), consumer="???", create="1")
     assert "the name of a system needs a letter or a digit" in text(page)
     assert not Integration.objects.exists()
 
@@ -538,10 +545,10 @@ def test_import_adds_only_the_systems_that_the_catalog_lacks(browser: Client, an
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("chosen", "team"), [("payments", "payments"), ("", None), ("gone\x00", None)])
+@pytest.mark.parametrize(("chosen", "team"), [("payments", "payments"), ("", None), ("Payments\x00", "payments")])
 def test_the_preview_asks_for_the_team_of_a_new_system(browser: Client, chosen: str, team: str | None) -> None:
     page = upload_file(browser, GIFT_CARDS.replace("Gift Cards | Checkout", "Gift Cards |"), "design.md")
-    assert "will be added to the catalog as gift-cards. Its team:" in text(page)
+    assert "will be added to the catalog as gift-cards. Team of Gift Cards" in text(page)
     page = resubmit(browser, page, **{"team:gift-cards": chosen})
     assert resubmit(browser, page, create="1").status_code == 302
     assert System.objects.values_list("team__slug", flat=True).get(slug="gift-cards") == team

@@ -77,7 +77,8 @@ def test_a_remark_is_quoted_once_and_its_values_take_one_tick(browser):
 def test_a_topic_has_only_the_consumer_group_that_the_file_states(browser, action, producer, groups):
     binding = "".join(f", bindings: {{kafka: {{groupId: {{const: {group}}}}}}}" for group in groups)
     page = upload_file(browser, EVENTS.replace("send", action + binding))
-    [topic] = resubmit(browser, page, own="dock-service", other="booking").context["preview"].record.topics
+    described, other = ("provider", "consumer") if action == "send" else ("consumer", "provider")
+    [topic] = resubmit(browser, page, **{described: "dock-service", other: "booking"}).context["preview"].record.topics
     assert (topic.consumer_groups, topic.producer) == (groups, producer)
 
 

@@ -21,7 +21,13 @@ from .previews import resubmit, upload_file
 
 pytestmark = pytest.mark.slow
 IMPORT = "/integrations/slots/import/"
-ANSWERS = {"name": "Slots", "criticality": "low", "purpose": "Book", "own": "payment-service", "other": "order-service"}
+ANSWERS = {
+    "name": "Slots",
+    "criticality": "low",
+    "purpose": "Book",
+    "provider": "payment-service",
+    "consumer": "order-service",
+}
 
 
 def import_draft(person, content, name, **answers):

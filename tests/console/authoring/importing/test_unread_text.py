@@ -10,14 +10,14 @@ from tests.console.browsing import text as read_page
 from tests.registry.formats.importers.documents.document_shapes import CONTRACT
 
 OVERVIEW = "\n\n## 1. Overview\n\nType: Synchronous\n\nCriticality: Low\n\nRTO: 2h"
-ANSWERS = {"create": "1", "name": "Refunds", "own": "payment-service", "other": "order-service"}
+ANSWERS = {"create": "1", "name": "Refunds", "provider": "payment-service", "consumer": "order-service"}
 
 
 def import_document(client, person, retry):
     """Return the text of the preview, of the next page, and of Submit."""
     client.force_login(person)
     text = f"{CONTRACT}#### Retry Policy\n\n{retry}{OVERVIEW}"
-    url = client.post("/integrations/new/", {"bring": "1", "text": text})["Location"]
+    url = client.post("/integrations/new/", {"text": text})["Location"]
     pages = client.get(url), client.post(url, ANSWERS, follow=True), client.get(reverse("submit", args=["refunds"]))
     return [" ".join(page.text.split()) for page in pages]
 
