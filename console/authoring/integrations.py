@@ -27,7 +27,7 @@ MAX_COUNT = 1_000
 LIST_FIELDS = (
     *("pk", "slug", "name", "project", "type", "criticality", "main_criticality_rank", "created_at", "updated_at"),
     *("errors", "warnings", "findings_rank", "current__major", "current__minor", "main_type", "main_criticality"),
-    *("tag_slugs", "party_systems", "newest_party_systems", "owner_name", "custom_fields", *status.FIELDS),
+    *("tag_slugs", "links", "newest_links", "owner_name", "custom_fields", *status.FIELDS),
 )
 """The fields that the columns show or sort by."""
 
@@ -44,7 +44,7 @@ def integrations(request: PageRequest) -> HttpResponse:
             rows = rows.filter(pk__in=keys)
         if list_query.filters["live_on"]:
             return _build_results_of_day(rows, list_query) | {"count": len(keys), "counted_up_to": MAX_COUNT}
-        annotated = status.annotate(rows.with_tags().with_party_systems())
+        annotated = status.annotate(rows.with_tags().with_links())
         annotated = annotated.annotate(
             owner_name=select_display_name("owner"),
             main_type=select_main_value("type"),

@@ -17,7 +17,7 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Integration
-from registry.models.authoring.integration_columns import select_party_systems
+from registry.models.authoring.integration_columns import select_links
 from registry.models.live_periods import is_live, select_environment_names
 from registry.services import locks
 from registry.services.authoring import lifecycle, review_dates
@@ -148,7 +148,7 @@ def _get_changeable(request: PageRequest, slug: str) -> Integration:
 def _select_live_versions(integration: Integration) -> Any:
     """Select the live versions with their systems, because the integration's name may mention a replaced system."""
     versions = integration.revisions.filter(is_live("pk")).defer("document").order_by("number")
-    return versions.annotate(party_systems=select_party_systems("pk"), live_in=select_environment_names("pk"))
+    return versions.annotate(links=select_links("pk"), live_in=select_environment_names("pk"))
 
 
 def _render_retirement(request: PageRequest, integration: Integration, problem: Invalid | None = None) -> HttpResponse:

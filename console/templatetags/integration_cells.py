@@ -12,6 +12,7 @@ from django.utils.safestring import SafeString
 
 from console import navigation
 from console.integration import status
+from console.lists.flow_lines import render_flows
 from console.lists.listings import Column
 from console.templatetags.custom_fields import link_if_address
 from console.templatetags.formatting import ago, level
@@ -46,11 +47,11 @@ def _render_name(row: Any) -> str:
 
 @register.simple_tag(name="parties")
 def render_parties(row: Any) -> SafeString:
-    return _render_sides(row.party_systems)
+    return render_flows(row.links)
 
 
 def _render_live_and_planned(row: Any) -> str:
-    return _add_planned(_render_sides(row.party_systems), _render_sides(row.newest_party_systems))
+    return _add_planned(render_flows(row.links), render_flows(row.newest_links))
 
 
 def _render_type(name: str) -> str:
@@ -61,21 +62,6 @@ def _add_planned(live: str, newest: str) -> str:
     if live == newest:
         return live
     return f'<span>{live} <span class="small soft">Planned: {newest}</span></span>'
-
-
-def _render_sides(party_systems: list[list[str]]) -> SafeString:
-    consumers, providers = (
-        escape(", ".join(dict.fromkeys(system for role, system in party_systems if role == side)))
-        for side in ("consumer", "provider")
-    )
-    if not consumers and not providers:
-        return NOT_STATED
-    verb = "uses"
-    if len({system for role, system in party_systems if role == "consumer"}) > 1:
-        verb = "use"
-    return SafeString(
-        f'<span><span class="side">{consumers or "?"}</span> {verb} <span class="side">{providers or "?"}</span></span>'
-    )
 
 
 def render_status(row: Any) -> SafeString:

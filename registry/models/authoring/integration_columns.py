@@ -1,5 +1,7 @@
 """What a list reads about each integration from other tables, in the same query."""
 
+from typing import NamedTuple
+
 from django.contrib.postgres.fields import ArrayField
 from django.db import models
 
@@ -20,9 +22,23 @@ SERVED = """ARRAY(
         WHERE release.integration_id = {} AND environment_id = environment.id ORDER BY number DESC LIMIT 1) newest
     ORDER BY environment.id)"""
 REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.integration_id = {} AND reported_at > {}"
-_PARTY_SYSTEMS = """ARRAY(
-    SELECT ARRAY[role, coalesce((SELECT name FROM registry_system WHERE slug = system_slug), system_slug)]
-    FROM registry_indexedparty party WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
+_LINKS = """ARRAY(
+    SELECT ARRAY[section, protocol, protocol_name, written_by,
+        coalesce((SELECT name FROM registry_system WHERE slug = consumer), consumer),
+        coalesce((SELECT name FROM registry_system WHERE slug = provider), provider)]::text[]
+    FROM (SELECT {} AS id OFFSET 0) version, LATERAL (
+        SELECT 'parties', '', '', '', CASE role WHEN 'consumer' THEN system_slug ELSE '' END,
+            CASE role WHEN 'provider' THEN system_slug ELSE '' END
+        FROM registry_indexedparty WHERE revision_id = version.id
+        UNION SELECT 'contracts', protocol, protocol_name, written_by, consumer_slug, provider_slug
+        FROM registry_indexedcontract WHERE revision_id = version.id
+        UNION SELECT 'events', '', '', '', unnest(consumer_slugs), publisher_slug
+        FROM registry_indexedevent WHERE revision_id = version.id
+        UNION SELECT section, '', '', '', system, needed
+        FROM registry_indexedsystem WHERE revision_id = version.id AND section IN ('topics', 'saga') AND needed <> ''
+            AND (role <> 'possible_reader' OR system IN (
+                SELECT system_slug FROM registry_indexedparty WHERE revision_id = version.id AND role = 'consumer'))
+    ) link (section, protocol, protocol_name, written_by, consumer, provider))"""
 _LIVE_PERIODS = """
     FROM registry_liveperiod period JOIN registry_environment environment ON environment.id = period.environment_id
     WHERE period.integration_id = {} AND ended_at IS NULL ORDER BY is_production DESC, position, slug, period.id"""
@@ -33,9 +49,20 @@ LIVE = f"""ARRAY(
 _MAIN_VERSION = f"coalesce((ARRAY(SELECT revision_id {_LIVE_PERIODS}))[1], {{}})"
 
 
-def select_party_systems(revision: str | Sql) -> Sql:
-    """Select the role and the system's name of each party of a version, in order."""
-    return Sql(_PARTY_SYSTEMS, revision, output_field=ArrayField(ArrayField(models.CharField())))
+class Link(NamedTuple):
+    """The names of two systems that a section of the record connects. A party only has the one of its role."""
+
+    section: str
+    protocol: str
+    protocol_name: str
+    written_by: str
+    consumer: str
+    provider: str
+
+
+def select_links(revision: str | Sql) -> Sql:
+    """Select what connects the systems of a version. Each row has the values of a `Link`."""
+    return Sql(_LINKS, revision, output_field=ArrayField(ArrayField(models.CharField())))
 
 
 def select_overview_value(revision: str | Sql, name: str) -> Sql:

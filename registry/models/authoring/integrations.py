@@ -134,12 +134,12 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
             live_providers=build_subquery(live, "system_slug", role="provider"),
         )
 
-    def with_party_systems(self) -> Self:
-        """Add `party_systems` of the version that is live, in production if possible, and `newest_party_systems`."""
+    def with_links(self) -> Self:
+        """Add `links` of the version that is live, in production if possible, and `newest_links`."""
         main_version = columns.select_main_version()
         return self.annotate(
-            party_systems=columns.select_party_systems(main_version),
-            newest_party_systems=columns.select_party_systems("current"),
+            links=columns.select_links(main_version),
+            newest_links=columns.select_links("current"),
         )
 
     def with_tag(self, slug: str) -> Self:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from django.db.models import QuerySet
 
 from ..authoring.index import IndexedParty
-from ..authoring.integration_columns import select_party_systems
+from ..authoring.integration_columns import select_links
 from ..authoring.revisions import Revision
 from ..live_periods import LivePeriod
 from ..review.reviews import Review, SignOff
@@ -48,7 +48,7 @@ class SignedVersion:
 
 def load_versions(revisions: QuerySet[Revision], periods: QuerySet[LivePeriod]) -> list[SignedVersion]:
     """Return these versions by the names of their integrations, each with its own among the periods."""
-    rows = revisions.select_related("integration").only(*_FIELDS).annotate(party_systems=select_party_systems("pk"))
+    rows = revisions.select_related("integration").only(*_FIELDS).annotate(links=select_links("pk"))
     versions = {row.pk: SignedVersion(row) for row in rows.order_by("integration__name", "integration_id", "number")}
     own_periods = periods.filter(revision__in=versions).select_related("environment")
     for period in own_periods.order_by("environment__position", "started_at"):

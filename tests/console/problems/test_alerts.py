@@ -18,6 +18,6 @@ def test_firing_alerts_are_problems_and_ended_ones_are_kept(approved: Integratio
     ended = text(sign_in(mallory).get(reverse("problems"), {"source": "ended-alerts"}))
     assert ended.index("Ended <b>now") < ended.index("Forgotten <b>now")
     assert "Newer" not in ended
-    assert f"{approved.name} Order Service uses Payment Service Alert fires" in text(
+    assert f"{approved.name} Order Service calls Payment Service REST Alert fires" in text(
         sign_in(mallory).get("/integrations/")
     )

@@ -44,7 +44,7 @@ def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
 def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, last_minute, expected):
     this_minute = report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 0, "closed"), last_minute)
     browser = sign_in(oncall)
-    assert f"{approved.name} Order Service uses Payment Service {expected}" in text(browser.get("/integrations/"))
+    assert f"{approved.name} Order Service calls Payment Service REST {expected}" in text(browser.get("/integrations/"))
     assert "Calls to Payment Service fail in Production" in text(browser.get(f"/integrations/{SLUG}/design/"))
     assert f">{expected}</text>" in browser.get("/landscape/").content.decode()
     assert f"{approved.name} {expected}" in text(browser.get("/landscape/", {"selected": "payment-service"}))
@@ -84,7 +84,9 @@ def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, sent
 def test_few_errors_and_a_closed_breaker_are_quiet(approved, oncall):
     report_minutes((0, 0, "open"), (100, 0, "open"), (200, 4, "closed"))
     assert list_cards(oncall) == list_rows(oncall) == []
-    assert f"{approved.name} Order Service uses Payment Service Live" in text(sign_in(oncall).get("/integrations/"))
+    assert f"{approved.name} Order Service calls Payment Service REST Live" in text(
+        sign_in(oncall).get("/integrations/")
+    )
 
 
 @pytest.mark.slow
