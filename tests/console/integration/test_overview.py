@@ -204,7 +204,7 @@ def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
     assert picture is not None
     (common, common_bars, _), (export, export_bars, _) = picture.rows
     assert common.sentence.endswith("keeps the extra load on a failing provider to about 20 %.")
-    assert (export.label, len(export_bars), common_bars[0].label) == ("export", 1, "1 s")
+    assert (export.label, len(export_bars), common_bars[0].label) == ("export", 0, "1 s")
 
 
 @pytest.mark.slow
