@@ -109,7 +109,9 @@ def follow_first_steps(page: Page) -> None:
     page.get_by_label("Consumer's team").fill("Shop")
     page.locator("#address").fill("http://127.0.0.1:9000")
     page.get_by_label("Criticality").select_option("high")
+    page.set_viewport_size({"width": WIDTH, "height": 980})
     save(page, "first-new")
+    page.set_viewport_size({"width": WIDTH, "height": 860})
     page.get_by_role("button", name="Continue").click()
 
     page.get_by_text("Back to the draft").click()

@@ -62,7 +62,7 @@ class Template:
             place_address(contracts[0], environment, address)
         document: dict[str, Any] = {"parties": [dict(party) for party in parties], "contracts": contracts}
         if self.name == "saga":
-            document["saga"] = {"orchestrator": sides.get("consumer"), "steps": [{"service": sides.get("provider")}]}
+            document["saga"] = {"orchestrator": sides.get("consumer")}
         return {"overview": {"type": self.type} if self.type else {}} | document
 
 

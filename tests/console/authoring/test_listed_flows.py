@@ -19,7 +19,7 @@ def build_contract(protocol, **fields):
     ("sections", "expected"),
     [
         ({}, "Order Service and Payment Service"),
-        ({"parties": []}, "Not stated"),
+        ({"parties": []}, "Not stated yet"),
         (
             {"contracts": [build_contract("rest"), build_contract("grpc")]},
             "Order Service calls Payment Service gRPC, REST",

@@ -58,8 +58,7 @@ def test_a_kind_adds_only_the_contracts_that_its_title_names(browser, template):
 
 def test_a_saga_is_run_by_the_consumer(browser):
     page = browser.post(NEW, SIDES | {"start": "saga"}, follow=True)
-    saga = Revision.objects.get().record.saga
-    assert (saga.orchestrator, [step.service for step in saga.steps]) == ("order-service", ["payment-service"])
+    assert Revision.objects.get().document["saga"] == {"orchestrator": "order-service"}
     assert 'id="block-saga"' in page.text
 
 

@@ -86,8 +86,13 @@ def run_command(client, verb, pointer="", text="", slug=SLUG):
     }
 
 
-OPEN_FINDINGS = {"files": {"file-writer-missing"}, "two-way": {"protocol-unchecked"}}
-"""What a new record of these kinds rightly reports, because `start` names no file's writer and no protocol."""
+OPEN_FINDINGS = {
+    "files": {"file-writer-missing"},
+    "two-way": {"protocol-unchecked"},
+    "other": {"protocol-unchecked", "type-missing"},
+    "saga": {"type-missing"},
+}
+"""What a new record of these kinds rightly reports, because `start` names no file's writer, protocol or type."""
 
 
 def start(person, kind="complete", **answers):

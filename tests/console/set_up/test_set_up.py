@@ -178,7 +178,8 @@ def test_a_template_leaves_only_purpose_criticality_and_topics_to_the_author(set
     set_up.post(NEW, SIDES | {"start": template})
     draft = Revision.objects.get()
     errors = {finding.path for finding in revisions.list_findings(draft) if finding.severity == Severity.ERROR}
-    assert errors <= {"overview.purpose", "overview.criticality", "topics"}
+    open_type = ["overview.type"] if template in ("saga", "other") else []
+    assert errors <= {"overview.purpose", "overview.criticality", "topics", *open_type}
 
 
 @pytest.mark.parametrize("teams", [{"consumer_team": "Shop"}, {"provider_team": "Shop"}])

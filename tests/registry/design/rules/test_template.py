@@ -196,6 +196,7 @@ def test_new_record_only_has_findings_about_its_blanks(template: Template) -> No
     )
     codes = {finding.code for finding in check(record, LIGHT) if not finding.is_checklist}
     notices = {"protocol-unchecked"} if "other" in template.protocols else set()
+    notices |= {"type-missing"} if template.name in ("saga", "other") else set()
     assert codes - {"topics-missing"} == {"criticality-missing", *notices}
 
 
