@@ -27,6 +27,7 @@ from console.authoring import (
     corrections,
     descriptions,
     difference,
+    drafts_aside,
     exports,
     followed_sources,
     history,
@@ -37,7 +38,6 @@ from console.authoring import (
     notes,
     presence,
     rules,
-    shelved_drafts,
 )
 from console.authoring.importing import imports, landscape_imports
 from console.catalog import (
@@ -312,9 +312,9 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/review/remind/", open_reviews.remind, "review-remind"),
     protected_path("integrations/<plain:slug>/review/invite/", invitations.invite, "reviewer-invite"),
     protected_path("integrations/<plain:slug>/rename/", corrections.rename, "rename"),
-    protected_path("integrations/<plain:slug>/put-aside/", shelved_drafts.put_aside, "put-aside"),
-    protected_path("integrations/<plain:slug>/put-aside/<int:key>/", shelved_drafts.take_up, "take-up"),
-    protected_path("integrations/<plain:slug>/put-aside/<int:key>/discard/", shelved_drafts.discard, "shelved-discard"),
+    protected_path("integrations/<plain:slug>/put-aside/", drafts_aside.put_aside, "put-aside"),
+    protected_path("integrations/<plain:slug>/put-aside/<int:key>/", drafts_aside.take_up, "take-up"),
+    protected_path("integrations/<plain:slug>/put-aside/<int:key>/discard/", drafts_aside.discard, "put-aside-discard"),
     protected_path("integrations/<plain:slug>/discard/", corrections.discard, "discard"),
     protected_path("integrations/<plain:slug>/deprecate/", lifecycle.deprecate, "deprecate"),
     protected_path("integrations/<plain:slug>/confirm/", lifecycle.confirm, "confirm"),

@@ -54,7 +54,7 @@ NO_EDITS = NEW_ROWS | VERSIONS | PLANS | {"list-columns"}
 """Forms that are filled in when they open, but send no stored row back. A list's columns come from its address."""
 VIEWS_WITHOUT_EDITS = {
     *("corrections.discard", "destinations.source_destinations", "invitations.invite", "new_integration.new"),
-    *("organisation.set_up", "organisation.set_up_with_first_account", "shelved_drafts.put_aside", "sources.new"),
+    *("organisation.set_up", "organisation.set_up_with_first_account", "drafts_aside.put_aside", "sources.new"),
     "withholdings.search",
 }
 
