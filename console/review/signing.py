@@ -185,11 +185,11 @@ def _describe_approval(last_sign_off: SignOff) -> str:
     if not held_slugs:
         promotions = PendingPromotion.objects.filter(revision=last_sign_off.review.revision_id)
         if waiting_names := sorted(promotions.values_list("environment__name", flat=True)):
-            return f"is approved. It is not yet served in {join_words(waiting_names)}."
-        return "is approved and served from now on."
+            return f"is approved. It is not yet live in {join_words(waiting_names)}."
+        return "is approved and live from now on."
     names = Environment.objects.filter(slug__in=held_slugs).values_list("name", flat=True)
     verb = "stays" if len(names) == 1 else "stay"
-    return f"is approved. It is not served in {join_words(names)}, which {verb} rolled back."
+    return f"is approved. It is not live in {join_words(names)}, which {verb} rolled back."
 
 
 def _render_page(

@@ -295,7 +295,7 @@ def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, si
     form = {"review": review.pk, "seen": review.content_hash, "password": zoe.username}
     form["meaning"] = review.get_meaning("approver")
     page = sign_in(zoe).post(f"/integrations/{review.integration.slug}/review/sign/approver/", form, follow=True)
-    assert "It is not yet served in Production." in text(page)
+    assert "It is not yet live in Production." in text(page)
 
 
 def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, bea):

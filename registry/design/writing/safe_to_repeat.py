@@ -1,4 +1,4 @@
-"""The answers to "Safe to repeat", each of which sets several values of a contract (ADR 59)."""
+"""The answers to "Idempotent", each of which sets several values of a contract (ADR 59)."""
 
 import re
 from typing import Any

@@ -187,7 +187,7 @@ def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Cli
     assert "1.0 is superseded. 1.2 is the approved version." in text(page)
     assert f'href="{BASE}/diff/?from=1.0&amp;to=1.2"' in page.content.decode()
     assert f'href="{BASE}/restore/?from=1.0"' in page.content.decode()
-    assert "not in force" not in text(by_ann.get(f"{BASE}/design/"))
+    assert "is the approved version" not in text(by_ann.get(f"{BASE}/design/"))
 
 
 def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, cora: Person, by_ann: Client) -> None:

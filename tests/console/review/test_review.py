@@ -334,7 +334,7 @@ def test_fifth_signature_approves_and_releases_the_version(
         last = role == "approver"
         assert (
             "This is the last signature. When you sign, "
-            "draft 0.1 is approved as 1.0 and served in Local, Staging and Production immediately." in text(page)
+            "draft 0.1 is approved as 1.0 and goes live in Local, Staging and Production immediately." in text(page)
         ) == last
         response = browser.post(build_sign_url(role), form(page) | {"password": person.username}, follow=True)
         assert response.redirect_chain == [(f"{REVIEW}?signed={role}", 302)]

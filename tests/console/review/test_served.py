@@ -59,9 +59,9 @@ def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, 
         assert "Production stays rolled back to 1.0." in text(page)
         assert "“Checkouts time out”" in text(page)
         assert "payments-api, Connect timeout 500 ms 700 ms rolled back" in text(page)
-    assert "1.2 is approved and served in Local and Staging immediately." in text(pages[-1])
+    assert "1.2 is approved and goes live in Local and Staging immediately." in text(pages[-1])
     signed = client.post(SIGN, form(pages[-1]) | {"password": "zoe"}, follow=True)
-    assert "Version 1.2 is approved. It is not served in Production, which stays rolled back." in text(signed)
+    assert "Version 1.2 is approved. It is not live in Production, which stays rolled back." in text(signed)
     assert (read_settings()["revision"], read_settings("staging")["revision"]) == ("1.0", "1.2")
     assert SignOff.objects.latest("pk").saw["served"]["production"]["is_held"]
     assert Event.objects.filter(kind="revision.approved").latest("pk").details["held"] == ["production"]

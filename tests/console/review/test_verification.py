@@ -28,7 +28,7 @@ def test_verification_page_lists_signers_and_statements(by_mallory: Client, appr
         "Unchanged since it was signed.",
         "Zoe Zimmer",
         "I approve this design record as a whole",
-        "In force",
+        ">Live</span>",
     ):
         assert expected in page
 

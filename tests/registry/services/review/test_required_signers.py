@@ -135,7 +135,7 @@ def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, si
     form = {"review": review.pk, "seen": review.content_hash, "password": signer.username}
     form["meaning"] = review.get_meaning("provider_lead")
     page = client.post(f"{REVIEW_PAGE}sign/provider_lead/", form, follow=True)
-    assert "is approved and served from now on" in page.text
+    assert "is approved and live from now on" in page.text
     assert Integration.objects.get().in_force == review.revision
 
 
