@@ -83,10 +83,8 @@ class Picture:
 
     @property
     def needs_attention(self) -> bool:
-        """False if the signed timeout stays, and nothing speaks against it."""
-        if self.is_changed or self.proposals or self.remarks:
-            return True
-        return any(row.lost or not row.timeout for row in self.rows)
+        """Whether an author has a timeout to choose, or has just chosen one."""
+        return self.is_changed or bool(self.proposals) or not self.has_timeouts
 
 
 def draw_all(

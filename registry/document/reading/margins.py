@@ -15,6 +15,7 @@ from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 from registry.document.reading.canvas import Canvas
 from registry.document.reading.drawing import Drawing
+from registry.services.monitoring.promises.promise import Promise, State
 
 
 def render_margin(canvas: Canvas) -> SafeString:
@@ -38,7 +39,7 @@ def render_margin(canvas: Canvas) -> SafeString:
         "live_values": drawing.live_values,
         "behind": address == "overview" and view.environments_behind,
         "contacts": address == "parties" and view.changed_contacts,
-        "promises": view.promises_by_block.get(address),
+        "promises": _list_promises(view, drawing.node),
         "lacks_results": not view.promises_by_block and _lacks_results(view, drawing.node),
         "tested_at": address == "testing.scenarios" and view.shared_test_time,
         "findings": findings,
@@ -51,6 +52,14 @@ def render_margin(canvas: Canvas) -> SafeString:
     if not any(remarks.values()):
         return SafeString()
     return view.render_remarks(drawing.context | remarks)
+
+
+def _list_promises(view: DocumentView, block: Node) -> list[tuple[Node, Promise]]:
+    """A block that shows its test results needs no remark that they passed."""
+    promises = view.promises_by_block.get(block.address, [])
+    if block.block.has_test_results and view.scenario_results:
+        return [(node, promise) for node, promise in promises if promise.state != State.HOLDS]
+    return promises
 
 
 def _follows_blank(node: Node, canvas: Canvas) -> bool:

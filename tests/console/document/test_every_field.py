@@ -18,6 +18,11 @@ NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name", "contracts
 """A hash follows from its file, a custom field's name from its definition, and the last from *Idempotent*."""
 
 
+def spell(case):
+    """The document writes an operation's type as GraphQL does."""
+    return case.new if case.address.endswith(".graphql_type") else case.words
+
+
 def read_value(page, address):
     if address == "notes.0.section":
         return page.find(id="note-1").find_parent("section")["data-chapter"].capitalize()
@@ -54,7 +59,7 @@ def test_each_field_can_be_changed_and_is_shown(section, draft, ann):
             if case.words == "49.90" and control.name == "textarea":
                 block.save({case.address: case.new})
             assert read_stored(case.address) == case.new, case
-        assert case.words in read_value(parse(client.get(DESIGN).content), case.address), case
+        assert spell(case) in read_value(parse(client.get(DESIGN).content), case.address), case
 
 
 def open_block_with(address, page, person):
@@ -75,7 +80,7 @@ def test_no_protocol_hides_a_value_from_a_reader(protocol, draft, ann, cora):
     page = parse(sign_in(cora).get(DESIGN).content)
     words = {value["data-address"]: read_text(value) for value in page.find_all(class_="value")}
     assert [
-        case for case in cases if case.words not in (words.get(case.address) or read_value(page, case.address))
+        case for case in cases if spell(case) not in (words.get(case.address) or read_value(page, case.address))
     ] == []
     ids = [element["id"] for element in page.find_all(id=True)]
     assert sorted(ids) == sorted(set(ids))

@@ -197,3 +197,18 @@ def test_a_sentence_for_all_environments_stands_once(author, report):
         report({100: 100}, environment=environment)
     Window(author).type("contracts.0.policy.rate_limit.burst_per_second", "5")
     assert read_part(author.get(f"{ADDRESS}/submit/"), "main").count("Calls are only counted by the minute") == 1
+
+
+@pytest.mark.slow
+def test_the_editor_folds_measured_calls_until_they_matter(author, report, sign):
+    def is_folded():
+        return parse(author.get(DESIGN).content).select_one(".call-durations").find_parent("details") is not None
+
+    report({100: 600, 250: 400})
+    assert not is_folded()
+    Window(author).type("contracts.0.policy.timeouts.total_ms", "3 s")
+    Window(author).type("contracts.0.policy.retry.attempt_timeout_ms", "2 s")
+    sign(submit(author))
+    assert is_folded()
+    Window(author).type("contracts.0.policy.retry.attempt_timeout_ms", "100 ms")
+    assert not is_folded()
