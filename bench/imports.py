@@ -118,7 +118,7 @@ def measure(name: str, url: str, content: bytes) -> tuple[list[float], int]:
     client.force_login(Person.objects.get(username="bench"))
     client.get(url)
     marks = [time.process_time()]
-    preview = client.post(url, {"bring": "1", "file": SimpleUploadedFile("file", content)})["Location"]
+    preview = client.post(url, {"file": SimpleUploadedFile("file", content)})["Location"]
     marks.append(time.process_time())
     assert client.get(preview).status_code == 200
     marks.append(time.process_time())
