@@ -16,7 +16,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Person
 from registry.models.reorganisations import select_unmerged_teams
-from registry.services.accounts import invitations, people
+from registry.services.accounts import people
+from registry.services.set_up import inviting
 
 MAX_SUGGESTIONS = 500
 
@@ -51,7 +52,7 @@ def invite(request: PageRequest) -> HttpResponse:
 def _send(rows: list[InviteeForm], shared: people.Access, by: Person) -> bool:
     """Return whether the invitations were sent. A refusal is added to its row."""
     invitees = [
-        invitations.Invitee(
+        inviting.Invitee(
             name=row.cleaned_data["name"],
             email=row.email,
             access=row.add_own_access(shared),
@@ -62,8 +63,8 @@ def _send(rows: list[InviteeForm], shared: people.Access, by: Person) -> bool:
         for row in rows
     ]
     try:
-        invitations.invite_all(invitees, by=by)
-    except invitations.InviteeError as error:
+        inviting.invite_all(invitees, by=by)
+    except inviting.InviteeError as error:
         add_form_errors(rows[error.position], error.refusal)
         return False
     return True
