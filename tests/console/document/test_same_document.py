@@ -135,7 +135,7 @@ def test_a_system_that_is_no_party_has_its_name_and_json_is_indented(draft, ann)
     baker.make(System, slug="billing", name="Billing Desk")
     store({"events": [{"name": "a", "consumed_by": ["billing"], "example": '{"sum":49.90}'}]}, ann)
     text = "\n".join(paragraph.text for paragraph in docx.Document(io.BytesIO(download("docx", ann))).paragraphs)
-    assert "publishes it for Billing Desk." in text
+    assert "It is meant for Billing Desk." in text
     assert '{\n  "sum": 49.90\n}' in text
 
 
