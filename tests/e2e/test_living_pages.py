@@ -56,8 +56,9 @@ def test_the_editor_follows_the_protocol_and_draws_the_policy_while_typing(visit
     page = visit("ann")
     page.goto(live_server.url + DRAFT)
     author = Author(page)
-    author.write("contracts.0.policy.timeouts.total_ms", "123456")
-    expect(page.locator(".policy-picture").first).to_contain_text("Total timeout 2 min 3456 ms")
+    author.write("contracts.0.policy.timeouts.total_ms", "120000")
+    # An attempt takes 1.2 s.
+    expect(page.locator(".policy-picture .attempt").first).to_have_attribute("width", "1.00%")
     file_pattern = page.locator("[data-address='contracts.0.definition.file_pattern']")
     expect(file_pattern).to_have_count(0)
     author.write("contracts.0.protocol", "file")
