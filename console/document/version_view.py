@@ -185,7 +185,8 @@ class VersionView(DiscussedView):
             if finding.severity == Severity.ERROR:
                 pointers = (finding.path, *finding.further_paths)
                 addresses.update(self.root.find_nearest(pointer).address for pointer in pointers)
-        return addresses
+        # An error of the whole record has no blank.
+        return addresses - {""}
 
     @cached_property
     def offers(self) -> dict[str, BlockOffer]:
