@@ -79,7 +79,7 @@ def test_a_draft_replaces_no_live_type_or_criticality_in_the_list(company, ann, 
 def test_retiring_names_the_live_parties(company, ann):
     company.approve("first", NEW)
     page = text(sign_in(ann).get("/integrations/first/retire/"))
-    assert "alpha uses beta in Production" in page and "alpha uses gamma in Staging" in page
+    assert "in Production: alpha calls beta" in page and "in Staging: alpha calls gamma" in page
 
 
 def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monkeypatch):
