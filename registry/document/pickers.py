@@ -82,10 +82,10 @@ class Names:
             if node.contract is None:
                 return []
             if node.contract.stored.protocol == "graphql":
-                known = list_graphql_operations(node.contract.stored)[:MAX_SUGGESTIONS]
+                operations = list_graphql_operations(node.contract.stored)[:MAX_SUGGESTIONS]
                 # The line that adds settings understands real names. Their field holds the record's name.
                 return filter(
-                    None, (operation.name if node.is_value else operation.graphql_title for operation in known)
+                    None, (operation.name if node.is_value else operation.graphql_title for operation in operations)
                 )
             return [operation.name for operation in node.contract.stored.operations if operation.name]
         if kind == "brokers":

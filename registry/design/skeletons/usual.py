@@ -77,7 +77,8 @@ def _list_features(record: DesignRecord, contract: Contract) -> set[str]:
 def _select_entries(block: RecordNode, slug: str) -> Offer:
     """Outside a contract, an entry has to fit one of the record's contracts."""
     record = block.root.stored
-    contracts = [block.contract.stored] if block.contract else record.contracts or [Contract()]
+    all_contracts = record.contracts or [Contract()]
+    contracts = [block.contract.stored] if block.contract else all_contracts
     feature_sets = [_list_features(record, contract) for contract in contracts]
     rows = []
     lacking: set[str] = set()

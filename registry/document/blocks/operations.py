@@ -146,7 +146,8 @@ def _read_graphql_operation(line: NewLine) -> PastedItem:
     if len(types) != 1:
         raise UnreadableText(advice)
     title = f"{types[0]} {typed[2]}"
-    names = {known.graphql_title: known.name for known in graphql_operations.list_graphql_operations(line.contract)}
+    operations = graphql_operations.list_graphql_operations(line.contract)
+    names = {operation.graphql_title: operation.name for operation in operations}
     if title in names and names[title] in line.taken_names:
         raise UnreadableText(f"{title} is already listed.")
     name = names.get(title) or graphql_operations.derive_name(typed[2]) or types[0]

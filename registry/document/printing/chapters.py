@@ -168,9 +168,9 @@ def _is_block(element: PageElement) -> bool:
 
 def _keep_with_next(blocks: list[Block]) -> list[Block]:
     """Prevent a page break between values and the text that restricts them, for the last `MAX_KEPT_LINES` lines."""
-    kept: list[Block] = []
+    marked_blocks: list[Block] = []
     line_count = 0
     for block in reversed(blocks):
         line_count += block.estimate_lines()
-        kept.insert(0, replace(block, keeps_with_next=True) if line_count <= MAX_KEPT_LINES else block)
-    return kept
+        marked_blocks.insert(0, replace(block, keeps_with_next=True) if line_count <= MAX_KEPT_LINES else block)
+    return marked_blocks
