@@ -186,7 +186,7 @@ def stop_retries(request: PageRequest, slug: str) -> HttpResponse:
     integration, before = _find_release(request, slug)
     words = Words(
         "Stop retries",
-        "Each call will make only one attempt. Calls that need a retry will fail.",
+        "Failed calls will not be retried, except once where the design says to refresh credentials.",
         "Retries are stopped",
     )
     return _handle_emergency(request, integration, before, words, lambda *_: {"retry": {"max_retries": 0}})

@@ -100,7 +100,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         yield offer("Wait longer", "wait-longer", "Helps if the provider is only slow.")
     policies = (caller.settings, *list_served_operations(caller.settings))
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):
-        yield offer("Stop retries", "stop-retries", "Each call will make only one attempt.")
+        yield offer("Stop retries", "stop-retries", "Failed calls will not be retried, except with new credentials.")
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:

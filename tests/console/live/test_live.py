@@ -360,3 +360,14 @@ def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: An
     assert page.count("Ends its calls") == 1
     report_timeout("hasty", None)
     assert "its calls to" not in text(sign_in(ann).get(LIVE))
+
+
+def test_overrides_to_review_share_one_notice(approved: Integration, oncall: Person, zoe: Person) -> None:
+    production = Environment.objects.get(slug="production")
+    for number in range(5):
+        overrides.end(
+            overrides.begin(approved, production, patch=PATCH, reason=f"Outage {number}", by=oncall), by=oncall
+        )
+    page = text(sign_in(zoe).get(LIVE))
+    shown, folded = page.split("3 more to review")
+    assert (shown.count("needs a review"), folded.count("needs a review")) == (2, 3)
