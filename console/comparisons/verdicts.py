@@ -49,6 +49,9 @@ def build_list(effects: Iterable[Effect]) -> EffectList:
 def _build_group(effects: list[Effect]) -> Group:
     subject = effects[0].subject
     reaches = dict.fromkeys(name for names in dict.fromkeys(effect.reaches for effect in effects) for name in names)
-    lines = [(effect.what, effect.example) for effect in effects]
+    # An example that several lines share follows the last of them.
+    last_with_example = {effect.example: effect for effect in effects[:MAX_LINES]}
+    shown = set(last_with_example.values())
+    lines = [(effect.what, effect.example if effect in shown else None) for effect in effects]
     others = [] if list(reaches) == [subject] else list(reaches)
     return Group(spell_label(subject), lines[:MAX_LINES], len(lines[MAX_LINES:]), effects[0].reason, others)

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from django.utils.safestring import SafeString
 
 from registry.design.alerts.routes import WordMatching
-from registry.design.compatibility import Effect
+from registry.design.compatibility.effects import find_worst
 from registry.design.diff import Consequence, Verdict, assess
 from registry.design.record import DesignRecord
 from registry.design.record.documents import end_answers
@@ -139,12 +139,13 @@ class DocumentView:
         return dict(groups)
 
     @cached_property
-    def effects_by_block(self) -> ByBlock[tuple[str, Effect]]:
-        """What breaks, or wasn't compared."""
-        effects = []
-        for (_, pointer), change_effects in self.verdict.by_change.items() if self.verdict else ():
-            effects += [(pointer, effect) for effect in change_effects if effect.verdict != "harmless"]
-        return self.group_by_block(effects, lambda pair: pair[0])
+    def verdicts_by_block(self) -> ByBlock[tuple[str, str]]:
+        """The places that break, or weren't compared. The list of changes says how."""
+        verdicts = []
+        for (_, pointer), effects in self.verdict.by_change.items() if self.verdict else ():
+            if (name := find_worst(effects)) != "harmless":
+                verdicts.append((pointer, name))
+        return self.group_by_block(verdicts, lambda pair: pair[0])
 
     @cached_property
     def addresses_with_remarks(self) -> set[str]:

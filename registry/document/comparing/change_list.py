@@ -133,8 +133,14 @@ def _build_rated(node: Node, followers: list[Node], view: DocumentView, causes: 
     change, *following = (_build_change(member, view) for member in (node, *followers))
     effects = [effect for member in (node, *followers) for effect in causes.effects[member]]
     consequences = [consequence for member in (node, *followers) for consequence in causes.consequences[member]]
-    is_explained_removal = node.change == "removed" and not node.is_value and bool(effects)
-    losses = [] if is_explained_removal else [_describe_loss(loss, node, view) for loss in consequences]
+    losses = []
+    for consequence in consequences:
+        if _shows_values(node, consequence, view):
+            ratio = f" ({consequence.ratio})" if consequence.ratio else ""
+            change = replace(change, difference=format_html("{}{}", change.difference, ratio))
+            losses.append(consequence.note)
+        elif node.is_value or node.change != "removed" or not effects:
+            losses.append(_describe_loss(consequence, node.contract.stored.name if node.contract else ""))
     return replace(
         change,
         group=min((member.group for member in (change, *following)), key=_ORDER.index),
@@ -145,20 +151,21 @@ def _build_rated(node: Node, followers: list[Node], view: DocumentView, causes: 
     )
 
 
-def _describe_loss(consequence: Consequence, node: Node, view: DocumentView) -> str:
-    if node.is_value and consequence.path == node.pointer:
-        shown = [side.split() for side in marking.format_sides(node, view)]
-        if shown == [consequence.before.split(), consequence.after.split()]:
-            return "; ".join(filter(None, (consequence.ratio, consequence.note)))
-    if node.contract and consequence.about == node.contract.stored.name:
-        return consequence.describe().removeprefix(f"{consequence.about}: ")
-    return consequence.describe()
+def _shows_values(node: Node, consequence: Consequence, view: DocumentView) -> bool:
+    if not node.is_value or consequence.path != node.pointer:
+        return False
+    sides = [side.split() for side in marking.format_sides(node, view)]
+    return sides == [consequence.before.split(), consequence.after.split()]
+
+
+def _describe_loss(consequence: Consequence, known_subject: str) -> str:
+    return consequence.describe().removeprefix(f"{known_subject}: ")
 
 
 def _list_shared_losses(consequences: list[Consequence]) -> list[ListedChange]:
     by_subject = defaultdict(list)
     for consequence in consequences:
-        by_subject[consequence.about].append(consequence.describe().removeprefix(f"{consequence.about}: "))
+        by_subject[consequence.about].append(_describe_loss(consequence, consequence.about))
     return [ListedChange(_OTHER, about, losses=tuple(losses), is_worse=True) for about, losses in by_subject.items()]
 
 

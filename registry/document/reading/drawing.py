@@ -62,10 +62,14 @@ class Drawing:
 
     @property
     def folds_alerts(self) -> bool:
-        """The alerts repeat the metrics and the routes, so they only stand out if one is for nobody, or has changed."""
+        """The alerts repeat the metrics and the routes, so they are folded unless there is something to decide."""
         if not self.alert_rows or self.view.is_on_paper or self.view.has_changed_alerts:
             return False
-        return all(alert.receivers for alert in self.alert_rows)
+        return self.view.is_for_review or not self.unrouted_alerts
+
+    @property
+    def unrouted_alerts(self) -> list[str]:
+        return [alert.condition for alert in self.alert_rows if not alert.receivers]
 
     @property
     def durations_html(self) -> SafeString:

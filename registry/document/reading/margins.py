@@ -46,7 +46,7 @@ def render_margin(canvas: Canvas) -> SafeString:
         "needed": needed,
         "lacks_events": lacks_events,
         "consequences": view.consequences_by_block.get(address),
-        "effects": view.effects_by_block.get(address),
+        "verdicts": view.verdicts_by_block.get(address),
         "estimates": drawing.node.contract and view.estimates_by_block.get(address),
     }
     if not any(remarks.values()):

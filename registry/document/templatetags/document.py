@@ -150,9 +150,12 @@ def format_common_value(node: Node, view: DocumentView) -> str:
 
 @register.simple_tag
 def list_base_urls(view: DocumentView) -> list[tuple[str, Node]]:
+    """Return each contract's URLs in production, or else all its URLs."""
     urls = []
     for contract in view.root["contracts"]:
-        urls += [(name_place(row, view), row["url"]) for row in contract["base_urls"] if row.stored.url]
+        rows = [row for row in contract["base_urls"] if row.stored.url]
+        production_rows = [row for row in rows if "prod" in (row.stored.environment or "")]
+        urls += [(name_place(row, view), row["url"]) for row in production_rows or rows]
     return shorten(sorted(urls, key=lambda url: "prod" not in url[0].lower()), MAX_LISTED_URLS, "URLs")
 
 

@@ -62,7 +62,7 @@ def test_each_change_is_said_once_with_its_verdict_and_effect():
     after["ordering"][0]["guarantee"] = "none"
     assert draw_rows(CALLS, after) == [
         "Breaking Guarantee of ordering kitchen: Strict None Consumers can miss or misread messages and files.",
-        "Worse Consistency model, Max lag: 5 s 10 min × 120",
+        "Worse Consistency model, Max lag: 5 s 10 min (× 120)",
         "Wording Overview, Purpose: Feed people.",
     ]
 
