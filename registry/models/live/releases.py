@@ -107,7 +107,8 @@ class Release(models.Model):
         """The values of the override that the body contains."""
         if self.override is None:
             return None
-        return self.override_patch or self.override.patch
+        patch: dict[str, Any] = self.override_patch or self.override.patch
+        return patch
 
     @property
     def is_extension(self) -> bool:
