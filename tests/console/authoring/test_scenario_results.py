@@ -41,7 +41,8 @@ def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     scenario_results.report(approved, to_version(approved.in_force), results, by=ann)
     paid, failed = list_result_html(client, ann)
     assert strip_tags(paid).startswith("Passed") and strip_tags(failed).startswith("Failed")
-    assert all("<svg" in html and "<time" in html for html in (paid, failed))
+    assert all("<svg" in html and "<time" not in html for html in (paid, failed))
+    assert get_document_page(client, ann).count("Tested <time") == 1
     assert "<a" not in paid and 'href="https://ci.example.com/run?a=1&amp;b=2"' in failed
     assert "<script>" not in failed and "&lt;script&gt;alert(1)" in failed
     revisions.start_draft(approved, by=ann)
