@@ -4,15 +4,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from registry.design.flows import trace_contract
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
 from registry.design.record.contracts import Contract
-from registry.design.record.durations import format_ms
 from registry.design.record.system_names import SystemNames
 from registry.design.record.topic_users import TopicTracer
 from registry.design.streams import has_only_streams
 from registry.document.document_view import DocumentView
-from registry.document.pictures.policy_picture import find_worst_timeline
+from registry.document.pictures.policy_picture import describe_worst_case
 
 MAX_CONNECTIONS = 8
 
@@ -72,18 +71,10 @@ def _iter_messages(view: DocumentView, names: dict[str, str]) -> Iterator[Connec
 def _list_worst_cases(contract: Contract, environment_names: dict[str, str]) -> tuple[str, ...]:
     if not contract.traits.is_call or has_only_streams(contract):
         return ()
-    common = _describe_worst_case(contract)
+    common = describe_worst_case(contract)
     sentences = [f"Worst case: {common}."]
     for environment in filter(None, (own.environment for own in contract.policy.environments)):
         own_contract = contract.model_copy(update={"policy": contract.policy.for_environment(environment)})
-        if (own_case := _describe_worst_case(own_contract)) != common:
+        if (own_case := describe_worst_case(own_contract)) != common:
             sentences.append(f"In {environment_names.get(environment, environment)}: {own_case}.")
     return tuple(sentences)
-
-
-def _describe_worst_case(contract: Contract) -> str:
-    timeline = find_worst_timeline(contract)
-    if timeline is None:
-        return "not known from the signed values"
-    attempts = sum(segment.kind == "attempt" for segment in timeline.segments)
-    return f"{format_count(attempts, 'attempt')} in {format_ms(timeline.length_ms)}"

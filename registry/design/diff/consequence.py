@@ -15,6 +15,7 @@ NEVER = math.inf
 NOT_STATED = "not stated"
 _LABELS = {
     "calls to the provider at worst": "maximum attempts per call",
+    "the first attempt fails after at most": "without an answer, the first attempt fails after at most",
     "calls per minute at worst": "worst-case requests per minute (rate limit × attempts)",
     "calls open at once in an instance": "concurrent calls per instance",
     "trial calls before it closes": "trial calls before the breaker closes",
@@ -56,6 +57,10 @@ class Consequence:
     @property
     def label(self) -> str:
         return ", ".join(filter(None, (_LABELS.get(self.what, self.what), self.qualifier)))
+
+    @property
+    def had_value(self) -> bool:
+        return self.before not in ("", NOT_STATED)
 
     def describe(self) -> str:
         """Return the sentence for pages and mails."""

@@ -40,6 +40,9 @@ class Timeline:
     segments: tuple[Segment, ...]
     total_timeout_ms: int | None
     sentence: str
+    attempts: int = 1
+    longest_ms: int | None = None
+    """The limit for the call, also if its answer arrives slowly."""
 
     @property
     def length_ms(self) -> int:
@@ -108,15 +111,20 @@ def draw(contract: Contract) -> Picture | None:
     return Picture(contract.name or "", tuple(timelines), has_common_scale=False) if timelines else None
 
 
-def find_worst_timeline(contract: Contract) -> Timeline | None:
-    """Return that of the call that can take longest, or None if the duration of any call isn't known."""
-    timelines = []
+def describe_worst_case(contract: Contract) -> str:
+    """Say in a few words how often any call of the contract is sent, and how long it can take."""
+    groups = []
     for calls in (*_group_ordinary_calls(contract), *_list_own_calls(contract).values()):
-        timeline = _build_timeline(contract, calls)
-        if timeline is None or not timeline.segments:
-            return None
-        timelines.append(timeline)
-    return max(timelines, key=lambda timeline: timeline.length_ms)
+        retried = find_retried(contract, calls.policy.retry)
+        # A call that was refused or never arrived is retried, whatever it does.
+        is_retried = calls.is_repeatable or TOO_MANY_REQUESTS in retried.statuses or retried.has_network_errors
+        groups.append(replace(calls, is_repeatable=is_retried))
+    timelines = _build_timelines(contract, groups)
+    attempts = format_count(max((timeline.attempts for timeline in timelines), default=1), "attempt")
+    limits_ms = [timeline.longest_ms for timeline in timelines if timeline.longest_ms]
+    if len(limits_ms) < len(groups):
+        return f"{attempts}, and no total timeout is signed"
+    return f"{attempts}, and {format_ms(max(limits_ms))} in all"
 
 
 def draw_retries(contract: Contract) -> Picture | None:
@@ -247,14 +255,22 @@ def _build_timeline(contract: Contract, calls: _Calls) -> Timeline | None:
     if attempt_ms is None or (waits is None and policy.retry.max_retries):
         missing = "timeout" if attempt_ms is None else "delay between attempts"
         sentence = f"Worst case: {format_count(policy.retry.attempts or 1, 'attempt')}. No {missing} is stated."
-        return Timeline(calls.name, (), None, sentence + reason)
+        return Timeline(calls.name, (), None, sentence + reason, policy.retry.attempts or 1, policy.timeouts.total_ms)
     segments = tuple(_iter_segments(policy, attempt_ms, waits or ()))
     attempts = sum(segment.kind == "attempt" for segment in segments)
     length_ms = sum(segment.length_ms for segment in segments)
     sentence = f"Worst case: {format_count(attempts, 'attempt')} in {format_ms(length_ms)}"
     if attempts < (policy.retry.attempts or 1):
         sentence = f"Worst case: {format_ms(length_ms)}, with time for {attempts} of {policy.retry.attempts} attempts"
-    return Timeline(calls.name, segments, policy.timeouts.total_ms, f"{sentence}.{reason or _describe_load(calls)}")
+    total_ms = policy.timeouts.total_ms
+    # A read timeout doesn't end an answer that arrives slowly.
+    longest_ms = length_ms if policy.retry.attempt_timeout_ms else total_ms
+    if longest_ms is None:
+        sentence += " without an answer. A slow answer has no signed limit"
+    elif longest_ms > length_ms:
+        sentence += f" without an answer, or {format_ms(longest_ms)} with a slow one"
+    sentence += f".{reason or _describe_load(calls)}"
+    return Timeline(calls.name, segments, total_ms, sentence, attempts, longest_ms)
 
 
 def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:

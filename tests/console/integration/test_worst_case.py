@@ -116,3 +116,19 @@ def test_reads_and_writes_get_a_line_each_where_they_differ():
     reads, writes = list_timelines(record.contracts[0].model_copy(update={"operations": ()}))
     assert (reads.label, reads.sentence[:22]) == ("GET, PUT and DELETE", "Worst case: 3 attempts")
     assert (writes.label, writes.sentence[:28]) == ("POST and PATCH", "Worst case: 1 attempt in 5 s")
+
+
+@pytest.mark.parametrize(
+    ("policy", "sentence"),
+    [
+        ({"timeouts": {"read_ms": 1000, "total_ms": 5000}}, "1 s without an answer, or 5 s with a slow one."),
+        ({"timeouts": {"read_ms": 1000}}, "1 s without an answer. A slow answer has no signed limit."),
+        ({"timeouts": {"read_ms": 1000, "total_ms": 5000}, "retry": {"attempt_timeout_ms": 2000}}, "2 s."),
+        ({"timeouts": {"total_ms": 5000}}, "5 s."),
+    ],
+)
+def test_a_read_timeout_is_no_limit_for_an_answer_that_arrives_slowly(policy, sentence):
+    [contract] = documents.parse({"contracts": [{"protocol": "rest", "policy": policy}]}).contracts
+    picture = policy_picture.draw(contract)
+    assert picture
+    assert picture.timelines[0].sentence.startswith(f"Worst case: 1 attempt in {sentence}")
