@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from registry.design.compatibility import Effect, to_key
-from registry.design.diff import Consequence, Verdict, assess
+from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.diff.breaking import format_operation
 from registry.design.record import DesignRecord
 from registry.document.compared_nodes import ComparedNode
@@ -35,6 +35,14 @@ def find_causes(view: DocumentView, changes: Sequence[Node]) -> Causes:
     for change, consequence in _pair_consequences(view, changes):
         causes.consequences[change].append(consequence)
     return causes
+
+
+def list_possible_causes(view: DocumentView, changes: Sequence[Node]) -> list[Node]:
+    """Return the changed schemas, and the other changes that wouldn't be harmless if a person had made them."""
+    field_changes = [change for change in compare(view.before, view.record) if not change.language]
+    verdict = judge_records(view.before, view.record, changes=field_changes)
+    harmful = {change for change, _ in _pair_effects(verdict, changes)}
+    return [change for change in changes if change.spec.kind == "code" or change in harmful]
 
 
 def list_keys(node: Node) -> set[str]:

@@ -18,6 +18,7 @@ from registry.document.compared_nodes import ComparedNode, iter_changes
 from registry.document.comparing import change_effects, marking, table_rows
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
+from registry.document.wording import format_value
 
 MAX_TEXT_LENGTH = 120
 MAX_WORDING_LENGTH = 1_000
@@ -27,7 +28,7 @@ _RISKS = (
     (_ADDRESSES, re.compile(r".*\.(base_urls|token_endpoint|definition\.location)")),
     (
         "Safety and access",
-        re.compile(r".*\.(authentication|idempoten|retries_only|classification)|parties\.\*(?!\.contact)"),
+        re.compile(r".*\.(authentication|idempoten|retries_only|classification|criticality)|parties\.\*(?!\.contact)"),
     ),
     ("Live settings", re.compile(r"contracts\.\*(\.(policy|errors|name|protocol|consumer|provider)|$)")),
     ("Live settings", re.compile(r"topics|ordering|deduplication")),
@@ -35,6 +36,7 @@ _RISKS = (
 )
 _LINKS, _OTHER, _WORDING = "Links in texts", "Other values", "Wording"
 _ORDER = [*(title for title, _ in _RISKS), _LINKS, _OTHER, _WORDING]
+_OWN_SETTINGS = ("contracts.*.policy.environments.*", "contracts.*.policy.operations.*")
 _RATINGS = ("breaking", "not_compared", "worse", "")
 
 
@@ -90,7 +92,7 @@ def list_changes(view: DocumentView) -> list[ListedChange]:
     for node, leader in leaders.items():
         followers[leader].append(node)
     changes = {node: _build_rated(node, followers[node], view, causes) for node in nodes if node not in leaders}
-    described = _take_in_schemas(list_effects(causes.effects[None]), changes)
+    described = _take_in_copies(list_effects(causes.effects[None]), changes, view)
     return _sort([*changes.values(), *described, *_list_shared_losses(causes.consequences[None])])
 
 
@@ -109,10 +111,11 @@ def list_effects(effects: Iterable[Effect]) -> list[ListedChange]:
 
 def add_older_changes(changes: list[ListedChange], older: list[ListedChange], version: str) -> list[ListedChange]:
     """Add to the changes since a round whatever is breaking, not compared or worse since the approved version."""
-    rated = {(change.place, change.difference, change.rating): change for change in older if change.rating}
-    by_text = {key[:2]: key for key, change in rated.items() if change.anchor}
-    newer = [rated.pop(by_text.get((change.place, change.difference), ("", "", "")), change) for change in changes]
-    return [*_sort(newer), *(replace(change, since=version) for change in rated.values() if change not in newer)]
+    rated = [change for change in older if change.rating]
+    by_text = {(change.anchor, change.difference): change for change in rated if change.anchor}
+    newer = _sort([by_text.get((change.anchor, change.difference), change) for change in changes])
+    listed = set(newer)
+    return [*newer, *(replace(change, since=version) for change in rated if change not in listed)]
 
 
 def _sort(changes: list[ListedChange]) -> list[ListedChange]:
@@ -169,15 +172,20 @@ def _list_shared_losses(consequences: list[Consequence]) -> list[ListedChange]:
     return [ListedChange(_OTHER, about, losses=tuple(losses), is_worse=True) for about, losses in by_subject.items()]
 
 
-def _take_in_schemas(described: list[ListedChange], changes: dict[Node, ListedChange]) -> list[ListedChange]:
-    """A schema of the record follows its API description. Move each such change to the effect that reaches it."""
+def _take_in_copies(
+    described: list[ListedChange], changes: dict[Node, ListedChange], view: DocumentView
+) -> list[ListedChange]:
+    """The record follows its API description. Move each such change to the effect that reaches its operation."""
+    if not described:
+        return []
     positions: dict[str, int] = {}
     for position, change in enumerate(described):
         for reaches in {effect.reaches for effect in change.effects}:
             for name in reaches:
                 positions.setdefault(to_key(name), position)
     followers = defaultdict(list)
-    for node in [node for node, change in changes.items() if node.spec.kind == "code" and not change.rating]:
+    unrated = [node for node, change in changes.items() if not change.rating]
+    for node in change_effects.list_possible_causes(view, unrated):
         if keys := change_effects.list_keys(node) & positions.keys():
             followers[min(positions[key] for key in keys)].append(changes.pop(node))
     return [replace(change, followers=tuple(followers[position])) for position, change in enumerate(described)]
@@ -243,6 +251,8 @@ def _describe(node: Node, view: DocumentView) -> SafeString:
     if node.pattern in ("answers.*", "notes.*") and node.stored.about and node.stored.text:
         words = Truncator(node.stored.text).chars(MAX_TEXT_LENGTH)
         return marking.mark_texts("", words) if node.change == "added" else marking.mark_texts(words, "")
+    if node.pattern in _OWN_SETTINGS:
+        return escape(_describe_own_settings(node, view))
     if not node.is_value:
         return escape(node.change)
     if node.spec.name == "about" and isinstance(node, ComparedNode) and node.followed_address:
@@ -260,6 +270,14 @@ def _describe(node: Node, view: DocumentView) -> SafeString:
     if old and new:
         return _quote_changed_words(old, new, MAX_WORDING_LENGTH if node.spec.is_wording else MAX_TEXT_LENGTH)
     return marking.mark_texts(Truncator(old).chars(60), Truncator(new).chars(60))
+
+
+def _describe_own_settings(node: Node, view: DocumentView) -> str:
+    values = [value for value in node.walk_block() if value.is_value and value.stored not in (None, ())]
+    texts = [
+        f"{value.label} {format_value(value, view.names)}" for value in values if value.spec.name != node.stored.KEY
+    ]
+    return f"{node.change} ({', '.join(texts)})" if texts else node.change
 
 
 def _quote_changed_words(old: str, new: str, max_length: int) -> SafeString:

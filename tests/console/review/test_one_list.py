@@ -83,6 +83,12 @@ def test_an_effect_without_a_single_cause_gets_a_row_of_its_own():
     assert draw_rows(CALLS, after)[0] == "Worse Alerts No longer raised on lag, age"
 
 
+def test_new_settings_of_an_environment_name_their_values():
+    after = copy.deepcopy(CALLS)
+    after["contracts"][0]["policy"]["environments"] = [{"environment": "staging", "timeouts": {"read_ms": 8000}}]
+    assert "added (Read timeout 8 s)" in draw_rows(CALLS, after)[0]
+
+
 def test_a_removed_operation_is_one_row():
     after = copy.deepcopy(CALLS)
     del after["contracts"][0]["operations"][0]
@@ -141,23 +147,24 @@ def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(a
 def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora):
     document = landscape.build_document()
     policy = document["contracts"][0]["policy"]
-    policy |= {"timeouts": {"read_ms": 1000}, "environments": [{"environment": "staging", "retry": {"max_retries": 0}}]}
+    policy["timeouts"] = {"read_ms": 1000, "total_ms": 9000}
+    policy["environments"] = [{"environment": "staging", "retry": {"max_retries": 0}}]
     policy["retry"] = CALLS["contracts"][0]["policy"]["retry"]
     submit(document, ann)
     opening = read_text(parse(sign_in(cora).get(REVIEW).content).select_one(".review-summary"))
     assert opening.startswith(
         "First version Order Service calls Payment Service over REST. "
-        "Worst case: 3 attempts in 3.2 s. In Staging: 1 attempt in 1 s."
+        "Worst case: 3 attempts, and 9 s in all. In Staging: 1 attempt, and 9 s in all."
     )
     assert document["overview"]["purpose"] in opening
 
 
-def test_without_a_timeout_the_worst_case_is_not_known(draft, ann, cora):
+def test_without_a_timeout_the_worst_case_has_no_limit(draft, ann, cora):
     document = landscape.build_document()
     del document["contracts"][0]["policy"]
     submit(document, ann)
     page = parse(sign_in(cora).get(REVIEW).content)
-    assert "Worst case: not known from the signed values." in read_text(page.select_one(".connections"))
+    assert "Worst case: 1 attempt, and no total timeout is signed." in read_text(page.select_one(".connections"))
     [line] = page.select("[data-not-stated]")
     assert "Overview: Impact if down · " in read_text(line)
     assert read_text(page).count("Not stated.") == 1

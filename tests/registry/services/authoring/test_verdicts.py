@@ -24,6 +24,7 @@ from registry.services.review import approvals, evidence, reviews, verification
 from tests import landscape, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing
+from tests.console.document.blocks import parse
 from tests.registry.services.authoring.described_api import API, MONEY, submit
 
 pytestmark = pytest.mark.slow
@@ -454,3 +455,19 @@ def test_signature_is_not_carried_over_to_a_new_dispute(judge_sync, ann, cora, s
     review = submit(Revision.objects.latest("number"), ann, dispute=dispute)
     [offer] = [offer for offer in permissions.list_role_offers(cora, review) if offer.allowed]
     assert bool(offer.carries) == is_carried
+
+
+def test_a_break_in_a_description_and_its_copy_in_the_record_are_one_change(judge_sync, ann, zoe, client):
+    def describe(*parameters):
+        operation = {"parameters": parameters, "responses": {"204": {"description": ""}}}
+        return API | {"paths": {"/ping": {"get": operation}}}
+
+    optional = {"name": "X-Trace", "in": "header", "schema": {"type": "string"}}
+    judge_sync(describe(), describe(optional, optional | {"name": "X-Tenant", "required": True}))
+    submit(Revision.objects.latest("number"), ann)
+    client.force_login(zoe)
+    rows = [row.get_text() for row in parse(client.get(f"{PAGES}/review/").content).select(".change-list > li")]
+    assert [("Breaking" in row, "X-Tenant" in row, "X-Trace" in row) for row in rows] == [
+        (True, True, False),
+        (False, False, True),
+    ]
