@@ -93,7 +93,7 @@ class LongerTimeout(Change):
             return f"{counted.span}, {own}. Calls that hit it won't benefit from a longer signed timeout."
         if not counted.timeouts:
             return f"{counted.span}, none of {format_count(counted.calls, 'call')} hit a timeout."
-        hits = f"up to {format_count(counted.timeouts, 'attempt')} hit today's {format_ms(self.old_ms)}"
+        hits = f"up to {format_count(counted.timeouts, 'attempt')} hit a timeout"
         calls = format_count(counted.calls, "call")
         return f"{counted.span}, {hits}, in {calls}. How long they would have taken isn't known."
 

@@ -53,7 +53,7 @@ def test_asyncapi_file_reaches_submission_in_three_forms(
     picture(page, "import-answered")
     page.get_by_role("button", name="Create integration").click()
 
-    expect(page.get_by_text("Nothing is missing. You can submit it for review.")).to_be_visible()
+    expect(page.get_by_text("You can submit it now, or add to it first.")).to_be_visible()
     expect(page.locator("#errors, #warnings")).to_have_count(0)
     page.get_by_label("What changed, and why").fill("First version, from the tracker's own description.")
     page.get_by_role("button", name="Submit, and sign later").click()

@@ -97,7 +97,7 @@ def test_a_longer_timeout(replay):
     calls = draw_calls([Reply(after_s=1.0)], [Reply(after_s=2.5)])
     before = {"retry": {"max_retries": 0, "attempt_timeout_ms": 800}}
     sentences, lost = replay(calls, before, {"retry": {"attempt_timeout_ms": 2_000}})
-    [hits] = read_numbers("up to N attempts hit today's 800 ms", sentences["A longer attempt timeout"])
+    [hits] = read_numbers("up to N attempts hit a timeout", sentences["A longer attempt timeout"])
     assert 0 < -lost <= hits < 5
 
 

@@ -191,7 +191,7 @@ def _store_references(preview: Preview, *, by: Person) -> None:
 def _describe_next_step(errors: list[Finding]) -> str:
     """Say in one sentence what to do next."""
     if not errors:
-        return "Nothing is missing. You can submit it for review."
+        return "You can submit it now, or add to it first."
     if len(errors) == 1:
         return "Fix this error before you submit it for review."
     return f"Fix {len(errors)} errors before you submit it for review. They are shown in the margin."

@@ -228,6 +228,16 @@ def test_a_refused_override_does_not_look_like_success(approved: Integration, on
     assert not Override.objects.exists()
 
 
+def test_a_change_is_not_promised_to_an_environment_that_stays_rolled_back(approved, ann, zoe, sign):
+    first = Release.objects.get(environment__slug="production")
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
+    releases.roll_back(first, by=zoe, reason="Too few retries")
+    client = sign_in(ann)
+    page = text(client.post(CHANGE, form(client.get(CHANGE), "policy") | FASTER | {"preview": "1"}))
+    assert "Production won't get this change." in page
+    assert "Production gets" not in page
+
+
 def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     approved: Integration, ann: Person, zoe: Person, sign: Any
 ) -> None:

@@ -1,4 +1,4 @@
-"""Whether the instances apply the signed timeouts, retries, breakers and limits."""
+"""Whether the instances have loaded the signed timeouts, retries, breakers and limits."""
 
 from collections.abc import Iterator
 from datetime import datetime
@@ -27,7 +27,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         names.append("retries of messages")
     if not names:
         return
-    promise = partial(Promise, Kind.SETTINGS, "overview", f"Services apply the signed {join_words(names)}")
+    promise = partial(Promise, Kind.SETTINGS, "overview", f"Services have loaded the signed {join_words(names)}")
     details = Step("See the instances", evidence.build_path("live"))
     reported = partial(promise, step=details, source="SDK reports", observed_at=evidence.reported_at)
     running = evidence.uptake.total - counts.get("silent", 0)
