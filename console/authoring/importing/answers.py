@@ -119,7 +119,7 @@ class Answers:
         values["ticked_lines"] = set(map(parse_number, " ".join(post.getlist("setting")).split()))
         values["environments"] = {name.removeprefix("url:"): post[name] for name in post if name.startswith("url:")}
         values["removed"] = set(post.getlist("remove"))
-        teams = {name.removeprefix("team:"): post[name] for name in post if name.startswith("team:")}
+        teams = {name.removeprefix("team:"): str(post[name]) for name in post if name.startswith("team:")}
         values["teams"] = {system: team.replace("\x00", "").strip() for system, team in teams.items()}
         values["external"] = {name.removeprefix("external:") for name in post if name.startswith("external:")}
         values["given"] = tuple(post.get("given", "").split())

@@ -53,4 +53,4 @@ def build_contract(protocol, **fields):
 def test_a_row_says_what_flows_where(catalog, ann, sections, expected):
     integrations.create(name="One", slug="one", document={"parties": PARTIES} | sections, by=ann)
     page = BeautifulSoup(sign_in(ann).get("/integrations/").content, "lxml")
-    assert " ".join(page.select_one("td[data-label=Parties]").get_text().split()) == expected
+    assert " ".join(page.select("td[data-label=Parties]")[0].get_text().split()) == expected

@@ -39,7 +39,7 @@ def browser(catalog, ann):
 
 
 def read_outcome(page):
-    return " ".join(BeautifulSoup(page.content, "lxml").select_one("#outcome").get_text().split())
+    return " ".join(BeautifulSoup(page.content, "lxml").select("#outcome")[0].get_text().split())
 
 
 def create(browser, page, **answers):
@@ -103,7 +103,7 @@ def test_a_refused_form_keeps_the_file(browser):
     preview = browser.post(NEW, form(page, "begin") | {"consumer_team": "Checkout"}, follow=True)
     record = create(browser, preview)
     assert (record.overview.purpose, len(record.contracts[0].operations)) == ("Pay.", 1)
-    assert System.objects.get(slug="till").team.slug == "checkout"
+    assert System.objects.get(team__slug="checkout", slug="till")
 
 
 def test_an_unreadable_file_keeps_what_was_typed(browser):
@@ -120,7 +120,7 @@ def test_a_file_that_is_gone_is_asked_for(browser):
 def test_going_back_keeps_the_form_and_the_file(browser):
     typed = {"consumer": "Order Service", "provider": "Bank", "is_external": "on", "start": "rest"}
     preview = BeautifulSoup(upload_file(browser, STOCK, **typed).content, "lxml")
-    fields = form(browser.get(preview.find("a", string="Back")["href"]), "begin")
+    fields = form(browser.get(str(preview.find_all("a", string="Back")[0]["href"])), "begin")
     assert "is_external" in fields
     assert (fields["provider"], fields["start"], fields["upload"]) == ("Bank", "rest", str(Upload.objects.get().pk))
 
@@ -128,7 +128,7 @@ def test_going_back_keeps_the_form_and_the_file(browser):
 def test_a_wrong_format_keeps_the_answers(browser):
     page = upload_file(browser, STOCK, consumer="Till", consumer_team="Checkout", provider="Bank", is_external="on")
     create(browser, resubmit(browser, resubmit(browser, page, format="proto"), format="openapi"))
-    assert System.objects.get(slug="till").team.slug == "checkout"
+    assert System.objects.get(team__slug="checkout", slug="till")
     assert System.objects.get(slug="bank").is_external
 
 
@@ -149,7 +149,7 @@ def test_a_document_without_contracts_gets_the_chosen_one(browser):
     [contract] = create(browser, upload_file(browser, DOCUMENT, "cards.md", start="files", **details)).contracts
     assert (contract.protocol, contract.consumer, contract.through) == ("file", "gift-cards", "hub")
     assert (contract.definition.written_by, contract.definition.location) == ("provider", details["address"])
-    assert System.objects.get(slug="hub").team.slug == "checkout"
+    assert System.objects.get(team__slug="checkout", slug="hub")
 
 
 def test_a_title_that_means_another_system_is_said(browser):
@@ -189,13 +189,13 @@ def test_the_preview_marks_a_new_system_as_run_by_another_company(browser):
     page = resubmit(browser, upload_file(browser, STOCK), provider="Bank")
     assert "Another company runs Bank" in text(page)
     create(browser, page, **{"external:bank": "on"})
-    assert System.objects.values_list("is_external", "team").get(slug="bank") == (True, None)
+    assert System.objects.get(slug="bank", team=None).is_external
     assert not Team.objects.filter(slug="bank").exists()
 
 
 def test_a_file_without_live_settings_has_no_card_for_them(browser):
     page = BeautifulSoup(upload_file(browser, DOCUMENT, "cards.md").content, "lxml")
-    assert page.select_one("#live-settings").has_attr("hidden")
+    assert page.select("#live-settings")[0].has_attr("hidden")
 
 
 def test_an_update_begins_with_what_it_breaks(browser, approved, ann):

@@ -81,7 +81,7 @@ def list_broken_sentences(block):
 )
 def test_no_sentence_has_a_hole(protocol, mode):
     names = ScreenView(documents.parse(build_full_document())).names
-    broken = {}
+    broken: dict[object, object] = {}
     for address, record in iter_blanked(protocol):
         for sentence in list_broken_sentences(draw(record, address, names, **MODES[mode])):
             broken.setdefault(sentence, address)
