@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 
+from registry.design.diff.matching import match
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, repeats
 from registry.design.record.contracts import Contract, Operation
@@ -48,9 +49,15 @@ def list_first_timeouts(before: DesignRecord | None, record: DesignRecord) -> li
 def _list_first(
     before: DesignRecord | None, record: DesignRecord, has_setting: Callable[[Contract], bool]
 ) -> list[str]:
-    earlier = {contract.name for contract in filter(has_setting, before.contracts)} if before else set()
-    names = [contract.name for contract in filter(has_setting, record.contracts)]
-    return [name for name in names if name and name not in earlier]
+    """A renamed contract keeps its history."""
+    earlier = before.contracts if before else ()
+    origins = match(earlier, record.contracts)
+    names = []
+    for index, contract in enumerate(record.contracts):
+        had_setting = index in origins and has_setting(earlier[origins[index]])
+        if contract.name and has_setting(contract) and not had_setting:
+            names.append(contract.name)
+    return names
 
 
 def _has_timeout(contract: Contract) -> bool:

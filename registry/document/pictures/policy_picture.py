@@ -290,10 +290,13 @@ def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
         exceptions.append("answers “too many requests”")
     if retried.has_network_errors:
         exceptions.append("can't be reached")
+    cause = "It isn't known to be idempotent"
+    if contract.idempotent_by_nature and not contract.operations:
+        cause = "Only a listed operation is idempotent by its nature, and none is listed"
     if not exceptions:
-        return " It isn't known to be idempotent, so the SDKs don't retry it."
+        return f" {cause}, so the SDKs don't retry it."
     condition = f"only retry it if the provider {' or '.join(exceptions)}"
-    return f" It isn't known to be idempotent, so the SDKs {condition}: then up to {retry.attempts} attempts."
+    return f" {cause}, so the SDKs {condition}: then up to {retry.attempts} attempts."
 
 
 def _retries_only_refusals(contract: Contract, retry: Retry) -> bool:

@@ -103,7 +103,7 @@ def test_a_warning_is_reachable_and_not_counted(draft, ann):
     window = Window(sign_in(ann))
     window.type("contracts.0.policy.retry.jitter", "none")
     page = window.client.get(DESIGN).content
-    link = parse(page).find("a", string="Warnings")
+    link = parse(page).find("a", string="Warnings to fix or explain")
     assert count(page) == 0
     assert parse(page).select(link["data-next"])
     assert parse(window.client.get(link["href"]).content).find(id=link["href"].partition("#")[2])

@@ -8,7 +8,9 @@ import pytest
 from integration_registry import OfflineRegistry
 from sdk_contract.provider import Provider, Reply
 
+from registry.delivery import repeated_writes
 from registry.delivery.document import compile_settings
+from registry.design.record import documents
 from registry.models import Comment
 from registry.services.authoring import revisions
 from registry.services.review import proposals
@@ -129,3 +131,12 @@ def test_the_sentence_holds_after_each_edit(draft, ann, paul, provider, seed):
         others = [partial(author.add, write), partial(author.allow, write), partial(author.set_retries, retries)]
         random.choice([choice, choice, *others])()
         judge(author, provider)
+
+
+def test_a_renamed_contract_does_not_introduce_the_retries_that_it_had():
+    before, after = (
+        documents.parse({"contracts": [{"name": name, "protocol": "rest", "policy": {"retry": {"max_retries": 2}}}]})
+        for name in ("cards", "card-lookup")
+    )
+    assert repeated_writes.list_first_retries(before, after) == []
+    assert repeated_writes.list_first_retries(None, after) == ["card-lookup"]

@@ -132,3 +132,11 @@ def test_a_read_timeout_is_no_limit_for_an_answer_that_arrives_slowly(policy, se
     picture = policy_picture.draw(contract)
     assert picture
     assert picture.timelines[0].sentence.startswith(f"Worst case: 1 attempt in {sentence}")
+
+
+def test_idempotent_by_nature_without_operations_names_what_is_missing():
+    retry = {"max_retries": 1, "retry_on_statuses": [503], "attempt_timeout_ms": 100}
+    plain = {"protocol": "rest", "idempotent": True, "idempotent_by_nature": True, "policy": {"retry": retry}}
+    picture = policy_picture.draw(documents.parse({"contracts": [plain]}).contracts[0])
+    assert picture
+    assert "and none is listed, so the SDKs don't retry it" in picture.timelines[-1].sentence
