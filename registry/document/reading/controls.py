@@ -56,7 +56,7 @@ def _draw_entry(drawing: Drawing, node: Node, blank: str, derived: str, *, has_f
             attributes["list"] = f"{drawing.id}-{spec.suggestions}"
         attributes["size"] = str(min(max(len(text or derived or blank or format_example(spec)), 3), 60))
         control = format_html('<input type="text"{} value="{}">', flatatt(attributes), text)
-    if spec.unit and not (text or derived).strip()[-1:].isalpha() and not text.endswith(("%", "”")):
+    if spec.unit and not text.strip()[-1:].isalpha() and not text.endswith(("%", "”")):
         control += format_html('<span class="unit">\N{NO-BREAK SPACE}{}</span>', spec.unit)
     if invisible_characters := describe_invisible(text):
         control += format_html(' <span class="small soft">{}</span>', invisible_characters)
