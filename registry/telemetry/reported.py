@@ -60,10 +60,16 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
 def _find_cause(minutes: Sequence[Minute]) -> str:
     if _do_latest_lack_credentials(minutes):
         return "credentials"
+    limited_minutes = 0
     for minute in minutes:
         sent_failures = minute.failures - minute.unsent
         if sent_failures and is_failing_share(minute.failures, minute.calls):
             return "cut_off" if 2 * minute.timeouts >= sent_failures else "error"
+        # Older errors explain an open breaker, but not that calls keep being rejected while others succeed.
+        if minute.calls and minute.rejected and minute.is_failing:
+            limited_minutes += 1
+        if limited_minutes > 1:
+            break
     return "rejected" if any(minute.failed for minute in minutes) else ""
 
 
