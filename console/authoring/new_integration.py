@@ -149,8 +149,8 @@ def _render_first_page(request: PageRequest) -> HttpResponse:
 
 def _find_kept_file(request: PageRequest) -> tuple[Upload | None, bool]:
     """Return the file that was sent earlier, and whether it has expired."""
-    kept = KeptFileForm(request.POST if request.method == "POST" else request.GET)
-    key: uuid.UUID | None = kept.cleaned_data["upload"] if kept.is_valid() else None
+    form = KeptFileForm(request.POST if request.method == "POST" else request.GET)
+    key: uuid.UUID | None = form.cleaned_data["upload"] if form.is_valid() else None
     upload = imports.find_upload(request, key) if key else None
     return upload, bool(key) and upload is None
 
@@ -174,7 +174,8 @@ def _rehearse(typed: FormData, upload: Upload, by: Person) -> dict[str, str]:
     """Refuse what would be refused without the file, and save nothing. Return the name and the systems' owners."""
     has_name = bool(typed["name"] or (typed["consumer"] and typed["provider"]))
     has_events = upload.format in matching.TWO_SIDED_FORMATS and not typed["address"]
-    kind_of_file = "events" if has_events else "grpc" if upload.format == "proto" else "rest"
+    kind_of_calls = "grpc" if upload.format == "proto" else "rest"
+    kind_of_file = "events" if has_events else kind_of_calls
     # The file will give the name and the kind that are missing.
     stand_ins = {"name": typed["name"] if has_name else upload.pk.hex, "start": typed["start"] or kind_of_file}
     roles = [*matching.ROLES, "through"] if typed["start"] in KINDS_WITH_MIDDLEWARE else matching.ROLES

@@ -51,7 +51,7 @@ def _build_group(effects: list[Effect]) -> Group:
     reaches = dict.fromkeys(name for names in dict.fromkeys(effect.reaches for effect in effects) for name in names)
     # An example that several lines share follows the last of them.
     last_with_example = {effect.example: effect for effect in effects[:MAX_LINES]}
-    shown = set(last_with_example.values())
-    lines = [(effect.what, effect.example if effect in shown else None) for effect in effects]
+    effects_with_example = set(last_with_example.values())
+    lines = [(effect.what, effect.example if effect in effects_with_example else None) for effect in effects]
     others = [] if list(reaches) == [subject] else list(reaches)
     return Group(spell_label(subject), lines[:MAX_LINES], len(lines[MAX_LINES:]), effects[0].reason, others)

@@ -32,7 +32,7 @@ class Group:
 @dataclass(frozen=True, slots=True)
 class ShownFindings:
     accepted: Group
-    known: Group
+    accepted_before: Group
     """The warnings that the compared text had with the same words and the same reason."""
     hints: Group
     blanks: str
@@ -41,19 +41,19 @@ class ShownFindings:
 
 def group_findings(view: DocumentView, review: Review, earlier_round: Review | None) -> ShownFindings:
     earlier = {_identify(stored, earlier_round) for stored in earlier_round.findings} if earlier_round else set()
-    accepted, known, hints, blanks = [], [], [], []
+    accepted, accepted_before, hints, blanks = [], [], [], []
     for stored in scoping.redact_stored(review.findings):
         if stored["severity"] == Severity.HINT and stored["code"] in ABSENCE_RULES:
             blanks.append(stored)
         elif stored["severity"] == Severity.HINT:
             hints.append(stored)
         elif _identify(stored, review) in earlier:
-            known.append(stored)
+            accepted_before.append(stored)
         else:
             accepted.append(stored)
     return ShownFindings(
         _build_group(view, review, accepted),
-        _build_group(view, review, known),
+        _build_group(view, review, accepted_before),
         _build_group(view, review, hints),
         _name_blanks(view, blanks),
     )

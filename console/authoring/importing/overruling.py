@@ -73,8 +73,8 @@ class Overruling:
         for party in [*renamed["parties"], *added_parties]:
             is_typed = party in added_parties or party.get("system") in new_slugs.values()
             # The file's team and contact are those of the system that it names.
-            kept = {name: party[name] for name in ("role", "system") if name in party}
-            parties.append(kept | details.get(party["system"], {}) if is_typed else party)
+            identity = {name: party[name] for name in ("role", "system") if name in party}
+            parties.append(identity | details.get(party["system"], {}) if is_typed else party)
         return renamed | {"parties": parties}
 
     def apply_kind(self, document: Values) -> Values:

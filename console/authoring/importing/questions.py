@@ -68,11 +68,12 @@ def list_team_questions(preview: Preview, new_systems: Collection[System], *, by
     for system in new_systems:
         typed, new_team = preview.answers.teams.get(system.slug), new_teams.get(system.slug, "")
         proposed = new_team if may_add_teams else ""
+        team_name = system.team.name if system.team else typed
         team_questions.append(
             TeamQuestion(
                 system,
                 text=proposed if typed is None else typed,
-                team_name=system.team.name if system.team else typed or "",
+                team_name=team_name or "",
                 is_new_team=bool(new_team),
                 lacks_named_team=bool(new_team) and not may_add_teams,
             )

@@ -22,8 +22,8 @@ def write_texts(work: Workspace) -> None:
         if node is None or not node.is_typed:
             if typed.text.strip():
                 work.outcome.unsaved.append(hand_back(typed, "gone", work.describe_deletion(typed.place)))
-        elif clash := _find_clash(work, node, typed):
-            work.outcome.unsaved.append(clash)
+        elif conflict := _find_conflict(work, node, typed):
+            work.outcome.unsaved.append(conflict)
         else:
             typed_values.read_text(node, typed.text, work.names)
             nodes.append(node)
@@ -49,7 +49,7 @@ def _may_add_row(work: Workspace, typed: TypedText) -> bool:
     return was_emptied and work.is_from_this_window(deletion)
 
 
-def _find_clash(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | None:
+def _find_conflict(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | None:
     saved_text = work.names.write(node)
     if saved_text in (typed.seen, typed.text):
         return None
@@ -58,9 +58,9 @@ def _find_clash(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | 
     last_edit = draft_history.find_last_edit(work.revision, next(iter(answer_places), node.id))
     if work.is_from_this_window(last_edit):
         return None
-    clash = hand_back(typed, "clash", f"{work.name_author(last_edit)} changed this too. Choose which value to keep.")
-    clash.label, clash.theirs = node.label_in_block, saved_text
-    return clash
+    conflict = hand_back(typed, "clash", f"{work.name_author(last_edit)} changed this too. Choose which value to keep.")
+    conflict.label, conflict.theirs = node.label_in_block, saved_text
+    return conflict
 
 
 def finish_typing(work: Workspace, nodes: Iterable[Node]) -> None:
