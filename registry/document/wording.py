@@ -82,6 +82,13 @@ def format_waits(retry: Node) -> str:
     return _format_unbroken(retry["delays_ms"].spec, retry.stored.waits_ms())
 
 
+def has_jitter(retry: Node) -> bool:
+    """Where a call's jitter isn't stated, the SDKs use full jitter."""
+    if retry.stored.jitter is None:
+        return bool(retry.contract and retry.contract.stored.traits.is_call)
+    return bool(retry.stored.jitter != "none")
+
+
 def format_applied_waits(retry: Node) -> str:
     """Return the waits if they aren't the listed delays, as with fewer retries than delays."""
     if retry["delays_ms"].is_stated and retry.stored.delays_ms != retry.stored.waits_ms():

@@ -120,6 +120,8 @@ class CountedCalls:
         return fewest if is_whole_call and applies_to_all else 0, most
 
     def describe_lost(self, limit_ms: int, *, is_whole_call: bool, applies_to_all: bool = True) -> str:
+        if not self.successful_calls:
+            return "no call succeeded, so the effect isn't known"
         fewest, most = self.count_lost(limit_ms, is_whole_call=is_whole_call, applies_to_all=applies_to_all)
         calls = f"{format_count_range(fewest, most)} of {format_count(self.successful_calls, 'successful call')}"
         verb = "took" if is_whole_call or not most else "had an attempt that took"

@@ -338,8 +338,9 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     names = (attachment.name or "" for attachment in preview.record.attachments if attachment.sha256 in files)
     new_systems = {system.slug: system for system in preview.build_new_systems()}
     pending = {f"attachments{format_key_step(name)}.sha256" for name in names}
+    external_slugs = [slug for slug, system in new_systems.items() if system.is_external]
     pending |= {f"parties{format_key_step(slug)}.system" for slug in new_systems}
-    pending |= {f"parties{format_key_step(slug)}.team" for slug in preview.typed_teams}
+    pending |= {f"parties{format_key_step(slug)}.team" for slug in (*preview.typed_teams, *external_slugs)}
     findings = [finding for finding in findings if not {finding.path, *finding.further_paths} <= pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
     comparison = Comparison(

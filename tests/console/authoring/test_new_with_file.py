@@ -95,6 +95,11 @@ def test_the_preview_saves_nothing(browser):
     assert not System.objects.filter(slug__in=["till", "bank"]).exists()
 
 
+def test_the_preview_asks_for_no_team_of_another_company(browser):
+    typed = {"consumer": "Till", "consumer_team": "Checkout", "provider": "Bank"}
+    assert "Team is not stated" not in text(upload_file(browser, STOCK, **typed, is_external="on"))
+
+
 def test_a_refused_form_keeps_the_file(browser):
     page = upload_file(browser, STOCK, "pay.yaml", consumer="Till", provider="Payment Service", purpose="Pay.")
     assert page.status_code == 400

@@ -159,3 +159,9 @@ def test_sentences_use_what_newer_sdks_report():
     assert "none of 10 calls needed a retry" in describe(RETRIES, {}, count([40] * 10, rescued=0))[0]
     assert "the service's own timeout was 300 ms" in describe(TOTAL, {}, count([40], own_timeout_ms=300))[0]
     assert "may have stopped timing at the headers" in describe({}, TOTAL, count([40], is_older=True))[0]
+
+
+def test_calls_that_all_failed_say_nothing_for_a_shorter_timeout():
+    counted = count([], [40, 50], is_older=True)
+    [sentence] = describe({"timeouts": {"total_ms": 2000}}, {"timeouts": {"total_ms": 900}}, counted)
+    assert "no call succeeded, so the effect isn't known" in sentence
