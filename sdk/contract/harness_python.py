@@ -46,6 +46,7 @@ CAN = [
     "redirects",
     "deadlines",
     "warnings",
+    "token_function",
     "modes",
     "base_url",
     "operations",
@@ -96,13 +97,15 @@ class Harness:
 
     def start(self, command: dict[str, Any]) -> dict[str, Any]:
         self.stop({})
+        self.warnings.flush()
         self.face = command.get("face", "sync")
+        token = Path(command["token_file"]) if "token_file" in command else command["token"]
         files = command.get("tls")
         tls = {"verify": files["certificate"], "cert": (files["certificate"], files["key"])} if files else {}
         try:
             self.registry = Registry(
                 command["url"],
-                Path(command["token_file"]) if "token_file" in command else command["token"],
+                (lambda: command["token"]) if command.get("token_function") else token,
                 mode=command.get("mode"),
                 cache_dir=command["cache_dir"],
                 bootstrap_dir=command.get("bootstrap_dir"),
@@ -116,7 +119,6 @@ class Harness:
             return {"invalid": str(error)}
         self.integration = self.registry.integration(command["integration"], wait_s=command.get("wait_s", 2.0))
         self.changes = []
-        self.warnings.flush()
         self.integration.on_change(lambda old, new: 1 / 0)
         self.integration.on_change(lambda old, new: self.changes.append((old and old.release, new.release)))
         tokens = list(command.get("credentials", ()))

@@ -3,6 +3,7 @@
 /** @import { RegistryOptions } from "./api.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Remote } from "./remote.js" */
+/** @import { StoredRelease } from "./store.js" */
 /** @import { SignedRelease, VerifiedRelease } from "./verification.js" */
 const { describe } = require("./errors.js");
 const { OverrideWatch } = require("./override-end.js");
@@ -26,6 +27,10 @@ class Follower {
   #backoff = new Backoff();
   /** @type {VerifiedRelease | undefined} */
   #current;
+  /** @type {StoredRelease | undefined} */
+  #inUse;
+  #savedFingerprint = "";
+  #cacheAwaitsToken = false;
   #isConfirmed = false;
   #loaded;
   #markReady = () => {};
@@ -45,7 +50,7 @@ class Follower {
     this.#remote = remote;
     this.#options = options;
     this.#keys = new Map(Object.entries(options.publicKeys ?? {}));
-    this.#loaded = this.#load(options.bootstrapDir).then(() => this.#load(options.cacheDir));
+    this.#loaded = this.#load(options.bootstrapDir).then(() => this.#loadCache());
     this.schedule = new Schedule(() => this.#poll(), options.clock);
     this.override = new OverrideWatch(integration, options.clock, () => this.schedule.runWithin(0));
   }
@@ -67,10 +72,12 @@ class Follower {
     await this.#loaded;
     this.schedule.pause(MIN_GAP_MS);
     try {
+      if (this.#cacheAwaitsToken) await this.#loadCacheWithToken();
       const { name } = this.integration;
       const { signedRelease, clockOffsetMs } = await this.#remote.fetchRelease(name, this.#current?.etag);
       this.isServed = true;
       if (signedRelease) await this.#receive(signedRelease, clockOffsetMs);
+      else if (this.#savedFingerprint !== this.#remote.token.fingerprint) await this.#save(clockOffsetMs);
       this.override.confirm(clockOffsetMs);
       if (!this.#isConfirmed) this.integration.reportSoon();
       this.#isConfirmed = true;
@@ -104,27 +111,72 @@ class Follower {
 
   /** @param {SignedRelease} signedRelease @param {number | undefined} clockOffsetMs */
   async #receive(signedRelease, clockOffsetMs) {
-    const { publicKeys, cacheDir } = this.#options;
+    const { publicKeys } = this.#options;
     let key = this.#keys.get(signedRelease.keyId);
     if (!key && !publicKeys && signedRelease.keyId) key = await this.#remote.fetchPublicKey(signedRelease.keyId);
-    const { etag } = this.#apply(signedRelease, key);
+    this.#apply(signedRelease, key);
     this.#keys.set(signedRelease.keyId, key);
-    if (!cacheDir) return;
-    await store.save(cacheDir, this.integration.name, { ...signedRelease, key, etag, clockOffsetMs }).catch((error) => {
+    await this.#save(clockOffsetMs);
+  }
+
+  /** @param {number | undefined} clockOffsetMs */
+  async #save(clockOffsetMs) {
+    const { cacheDir } = this.#options;
+    if (!cacheDir || !this.#inUse) return;
+    const { origin, token } = this.#remote;
+    this.#savedFingerprint = token.fingerprint;
+    const release = { ...this.#inUse, origin, clockOffsetMs, fingerprint: token.fingerprint };
+    await store.save(cacheDir, this.integration.name, release).catch((error) => {
       this.integration.warn(`the settings can't be saved: ${describe(error)}`);
     });
   }
 
-  /** @param {string | undefined} folder */
-  async #load(folder) {
+  /** A token from a function is only known at the first request. Until then, no environment is guessed. */
+  async #loadCache() {
+    const { cacheDir } = this.#options;
+    if (!cacheDir) return;
+    const { fingerprint } = this.#remote.token;
+    this.#cacheAwaitsToken = !fingerprint;
+    if (this.#cacheAwaitsToken && (await store.hasSeveralEnvironments(cacheDir, this.integration.name))) return;
+    await this.#load(cacheDir, fingerprint || undefined);
+  }
+
+  async #loadCacheWithToken() {
+    this.#cacheAwaitsToken = false;
     try {
-      const storedRelease = folder && (await store.load(folder, this.integration.name));
-      if (!storedRelease) return;
-      this.#apply(storedRelease, this.#options.publicKeys ? this.#keys.get(storedRelease.keyId) : storedRelease.key);
-      this.override.noteCutOff(storedRelease.clockOffsetMs);
+      await this.#remote.token.value();
+    } finally {
+      await this.#load(this.#options.cacheDir, this.#remote.token.fingerprint);
+    }
+  }
+
+  /** @param {string | undefined} folder @param {string} [fingerprint] if given, another token's file is warned of */
+  async #load(folder, fingerprint) {
+    if (!folder) return;
+    const { name } = this.integration;
+    try {
+      const stored = await store.load(folder, name, fingerprint);
+      if (!stored) return;
+      const newest = await store.findNewest(folder, name, stored);
+      try {
+        this.#applyStored(newest);
+      } catch {
+        this.#applyStored(stored);
+      }
+      if (fingerprint === undefined || !stored.fingerprint || stored.fingerprint === fingerprint) return;
+      this.integration.warn(
+        `starting from the cached settings of ${this.#current?.settings.environment}, which another token fetched, ` +
+          "because the cache folder has none for this token",
+      );
     } catch (error) {
       this.integration.warn(`the settings in ${folder} are not used: ${describe(error)}`);
     }
+  }
+
+  /** @param {StoredRelease} stored */
+  #applyStored(stored) {
+    this.#apply(stored, this.#options.publicKeys ? this.#keys.get(stored.keyId) : stored.key);
+    this.override.noteCutOff(stored.clockOffsetMs);
   }
 
   /** @param {SignedRelease} signedRelease @param {string | undefined} key */
@@ -138,7 +190,7 @@ class Follower {
       this.integration.apply(next.settings);
     }
     this.#current = next;
-    return next;
+    this.#inUse = { ...signedRelease, key, etag: next.etag };
   }
 }
 

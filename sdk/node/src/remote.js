@@ -60,6 +60,10 @@ class Remote {
     this.#dispatcher = /** @type {RequestInit["dispatcher"]} */ (dispatcher);
   }
 
+  get token() {
+    return this.#token;
+  }
+
   /**
    * Returns the release in force unless the ETag is current, and how far the registry's clock is ahead of this one.
    * @param {string} integration @param {string | undefined} etag

@@ -1,45 +1,119 @@
 "use strict";
 
-/** Releases on disk, one file per integration, in the format that all SDKs share. */
+/** Releases on disk, a shared file per integration and a copy per token, in the format that all SDKs share. */
 /** @import { SignedRelease } from "./verification.js" */
 const { randomUUID } = require("./builtins.js").crypto;
-const { mkdir, open, readFile, rename, rm } = require("./builtins.js").fsPromises;
+const { mkdir, open, readdir, readFile, rename, rm, stat } = require("./builtins.js").fsPromises;
 const { join } = require("./builtins.js").path;
 
 const FORMAT = 1;
+// For each integration and environment.
+const KEPT_TOKENS = 10;
 
-/** @typedef {SignedRelease & { key: string | undefined, etag: string, clockOffsetMs?: number }} StoredRelease */
+/**
+ * @typedef {SignedRelease & { key: string | undefined, etag: string, clockOffsetMs?: number, fingerprint?: string }}
+ *   StoredRelease
+ */
 
-/** @param {string} folder @param {string} integration @returns {Promise<StoredRelease | undefined>} */
-async function load(folder, integration) {
-  const text = await readFile(join(folder, `${integration}.json`), "utf8").catch((error) => {
+/**
+ * Returns the token's release, or else the shared one.
+ * @param {string} folder @param {string} integration @param {string} [fingerprint]
+ */
+async function load(folder, integration, fingerprint) {
+  const own = fingerprint && (await read(resolveFile(folder, integration, fingerprint)).catch(() => undefined));
+  return own || read(resolveFile(folder, integration));
+}
+
+/**
+ * Returns the newest release of the same environment, whichever token has fetched it.
+ * @param {string} folder @param {string} integration @param {StoredRelease} stored
+ */
+async function findNewest(folder, integration, stored) {
+  let newest = { stored, ...readOrder(stored) };
+  for (const other of await readAll(folder, integration)) {
+    const isNewer = (other.epoch - newest.epoch || other.release - newest.release) > 0;
+    if (isNewer && other.environment === newest.environment) newest = other;
+  }
+  return newest.stored;
+}
+
+/** @param {string} folder @param {string} integration */
+async function hasSeveralEnvironments(folder, integration) {
+  return new Set((await readAll(folder, integration)).map((file) => file.environment)).size > 1;
+}
+
+/** @param {string} folder @param {string} integration @param {StoredRelease} release */
+async function save(folder, integration, release) {
+  const sharedPath = resolveFile(folder, integration);
+  await replace(folder, resolveFile(folder, integration, release.fingerprint), release);
+  await replace(folder, sharedPath, release);
+  const { environment } = readOrder(release);
+  const files = await readAll(folder, integration);
+  const copies = files.filter((file) => file.path !== sharedPath && file.environment === environment);
+  copies.sort((first, second) => second.savedAt - first.savedAt);
+  for (const { path } of copies.slice(KEPT_TOKENS)) await rm(path, { force: true });
+}
+
+/** @param {string} folder @param {string} integration @param {string} [fingerprint] */
+function resolveFile(folder, integration, fingerprint) {
+  return join(folder, fingerprint ? `${integration}@${fingerprint}.json` : `${integration}.json`);
+}
+
+/** Returns the complete files that this user can read. @param {string} folder @param {string} integration */
+async function readAll(folder, integration) {
+  const names = await readdir(folder).catch(() => []);
+  const copies = names.filter((name) => name.startsWith(`${integration}@`) && name.endsWith(".json"));
+  const paths = [resolveFile(folder, integration), ...copies.map((name) => join(folder, name))];
+  const results = await Promise.allSettled(
+    paths.map(async (path) => {
+      const stored = await read(path);
+      return stored ? [{ path, stored, savedAt: (await stat(path)).mtimeMs, ...readOrder(stored) }] : [];
+    }),
+  );
+  return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+}
+
+/** Numbers can only be compared within one environment of one registry. @param {StoredRelease} stored */
+function readOrder({ body, origin }) {
+  const { environment, epoch, release } = JSON.parse(`${body}`);
+  return { environment: `${origin} ${environment}`, epoch, release };
+}
+
+/** @param {string} path @returns {Promise<StoredRelease | undefined>} */
+async function read(path) {
+  const text = await readFile(path, "utf8").catch((error) => {
     if (error.code !== "ENOENT") throw error;
   });
   if (text === undefined) return undefined;
-  const { format, body, etag, key_id: keyId, signature, keys, origin, clock_offset_s: offset } = JSON.parse(text);
+  const content = JSON.parse(text);
+  const { format, body, etag, key_id: keyId, signature, keys, origin, clock_offset_s: offset } = content;
   if (format !== FORMAT) throw new Error("the file has an unknown format");
   const clockOffsetMs = Number.isFinite(offset) ? offset * 1_000 : undefined;
-  return { body: Buffer.from(body), etag, keyId, signature, key: keys[keyId], origin, clockOffsetMs };
+  const fingerprint = content.token_fingerprint;
+  return { body: Buffer.from(body), etag, keyId, signature, key: keys[keyId], origin, clockOffsetMs, fingerprint };
 }
 
-/** Replaces the file atomically. @param {string} folder @param {string} integration @param {StoredRelease} release */
-async function save(folder, integration, { body, etag, keyId, signature, key, origin, clockOffsetMs }) {
+/** Replaces the file atomically. @param {string} folder @param {string} path @param {StoredRelease} release */
+async function replace(folder, path, { body, etag, keyId, signature, key, origin, clockOffsetMs, fingerprint }) {
   const content = { format: FORMAT, origin, etag, key_id: keyId, signature, keys: { [keyId]: key }, body: `${body}` };
+  const notes = { clock_offset_s: (clockOffsetMs ?? 0) / 1_000, token_fingerprint: fingerprint };
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const temporary = join(folder, `.${integration}.${randomUUID()}.tmp`);
+  const temporary = join(folder, `.${randomUUID()}.tmp`);
   try {
     const file = await open(temporary, "wx", 0o600);
     try {
-      await file.writeFile(JSON.stringify({ ...content, clock_offset_s: (clockOffsetMs ?? 0) / 1_000 }));
+      await file.writeFile(JSON.stringify({ ...content, ...notes }));
       await file.sync();
     } finally {
       await file.close();
     }
-    await rename(temporary, join(folder, `${integration}.json`));
+    await rename(temporary, path);
   } finally {
     await rm(temporary, { force: true });
   }
 }
 
+exports.findNewest = findNewest;
+exports.hasSeveralEnvironments = hasSeveralEnvironments;
 exports.load = load;
 exports.save = save;

@@ -1,6 +1,7 @@
 "use strict";
 
 /** @import { TokenSource } from "./api.js" */
+const { createHash } = require("./builtins.js").crypto;
 const { readFileSync } = require("./builtins.js").fs;
 const { readFile } = require("./builtins.js").fsPromises;
 
@@ -21,6 +22,11 @@ class Token {
   /** The last token, or an empty string. */
   get current() {
     return this.#value;
+  }
+
+  /** Identifies the last token without revealing it. Empty until a function has returned one. */
+  get fingerprint() {
+    return this.#value && createHash("sha256").update(this.#value).digest("hex").slice(0, 16);
   }
 
   async value() {

@@ -26,6 +26,7 @@ const CAN = [
   "redirects",
   "deadlines",
   "warnings",
+  "token_function",
   "modes",
   "base_url",
   "operations",
@@ -73,9 +74,10 @@ class Slot {
   async start(command) {
     await this.stop();
     this.warnings = [];
+    const token = command.token_file ? { file: command.token_file } : command.token;
     const options = {
       url: command.url,
-      token: command.token_file ? { file: command.token_file } : command.token,
+      token: command.token_function ? () => command.token : token,
       mode: command.mode,
       cacheDir: command.cache_dir,
       bootstrapDir: command.bootstrap_dir,

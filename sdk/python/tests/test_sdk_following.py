@@ -150,8 +150,7 @@ def test_precedence_is_server_then_cache_then_bootstrap_then_defaults(registry: 
     registry.start()
     registry.publish(2)
     assert start() == ("server", 2, 5_000)
-    (tmp_path / "bootstrap").mkdir()
-    (tmp_path / "kept" / f"{INTEGRATION}.json").rename(tmp_path / "bootstrap" / f"{INTEGRATION}.json")
+    (tmp_path / "kept").rename(tmp_path / "bootstrap")
     registry.stop()
     assert start() == ("bootstrap", 2, 5_000)
     registry.start()
@@ -165,9 +164,9 @@ def test_precedence_is_server_then_cache_then_bootstrap_then_defaults(registry: 
 def test_tampered_cache_file_is_refused(registry: Registry, connect: Connect, tmp_path: Path) -> None:
     registry.publish(1)
     connect_without_threads(registry, connect)
-    path = tmp_path / "kept" / f"{INTEGRATION}.json"
-    document = json.loads(path.read_text())
-    path.write_text(json.dumps(document | {"body": document["body"].replace("5000", "9000")}))
+    for path in (tmp_path / "kept").glob("*.json"):
+        document = json.loads(path.read_text())
+        path.write_text(json.dumps(document | {"body": document["body"].replace("5000", "9000")}))
     registry.stop()
     with pytest.raises(NoSettings, match="nothing is known of orders-to-payments yet"):
         _ = connect().integration(INTEGRATION, wait_s=0.1).settings

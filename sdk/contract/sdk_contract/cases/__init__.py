@@ -20,6 +20,7 @@ from . import (
     reports,
     rollouts,
     settings,
+    shared_caches,
     shares,
 )
 
@@ -45,5 +46,6 @@ __all__ = [
     "reports",
     "rollouts",
     "settings",
+    "shared_caches",
     "shares",
 ]

@@ -5,7 +5,7 @@ import math
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from random import Random
@@ -16,7 +16,7 @@ from .modes import Mode
 from .remote import Away, NotFound, Remote, Unauthorized
 from .settings import Settings
 from .store import Store, StoredRelease
-from .tokens import FileState
+from .tokens import FileState, NoToken
 
 log = logging.getLogger("integration_registry")
 
@@ -109,17 +109,56 @@ class Follower:
         self._has_asked_at_end = False
         self._overridden: Held | None = None
         """The release as it was served, after its override has been ended here."""
+        self._in_use: StoredRelease | None = None
+        self._saved_fingerprint = ""
+        self._cache_awaits_token = False
 
-    def load_stored(self, stored: StoredRelease, source: Source, now: float) -> None:
-        """Use the settings stored on disk, if they pass the same checks as a response."""
+    def load_cache(self, now: float) -> None:
+        """A token from a function is only known at the first request. Until then, no environment is guessed."""
+        if self._store is None:
+            return
+        self._cache_awaits_token = not self._remote.token.fingerprint
+        if not (self._cache_awaits_token and self._store.has_several_environments(self.integration)):
+            self._load_for_token(self._store, now)
+
+    def _load_for_token(self, store: Store, now: float) -> None:
+        fingerprint = self._remote.token.fingerprint
+        stored = store.load(self.integration, fingerprint)
+        if stored is None:
+            return
+        newest = store.find_newest(self.integration, stored)
+        is_used = self.load_stored(newest, "last known good", now)
+        if not is_used and newest is not stored:
+            is_used = self.load_stored(stored, "last known good", now)
+        if is_used and self.held and not self._cache_awaits_token and stored.token_fingerprint not in ("", fingerprint):
+            log.warning(
+                "%s: starting from the cached settings of %s, which another token fetched, because the cache folder "
+                "has none for this token",
+                self.integration,
+                self.held.settings.environment,
+            )
+
+    def _load_cache_with_token(self, now: float) -> None:
+        if self._store and self._cache_awaits_token:
+            self._cache_awaits_token = False
+            with suppress(NoToken):  # the request reports it
+                self._remote.token.value()
+            self._load_for_token(self._store, now)
+
+    def load_stored(self, stored: StoredRelease, source: Source, now: float) -> bool:
+        """Use the settings stored on disk, if they pass the same checks as a response. Return whether they do."""
+        if stored == self._in_use and self.held and self.held.source == source:
+            return True
         self._keys.remember(stored.keys)
         try:
             self.hold(self._judge(stored.answer, source, stored.origin))
         except Refused as error:
             log.warning("%s: the %s settings are not used: %s", self.integration, source, error.reason)
-        else:
-            self._time_override(now, stored.clock_offset_s)
-            self._end_override_if_due(now)
+            return False
+        self._in_use = stored
+        self._time_override(now, stored.clock_offset_s)
+        self._end_override_if_due(now)
+        return True
 
     def give_up(self, problem: str) -> None:
         """Note why the registry will never be asked, so that nobody waits for its answer."""
@@ -228,13 +267,13 @@ class Follower:
         self._changed()
 
     def _request_settings(self, clock: Callable[[], float]) -> None:
-        etag = self.held.etag if self.held else None
         self._asked_at = clock()
         self._token_file_state = self._remote.token.read_file_state()
         with self._lock:
             self._cadence.record_request(clock())
         try:
-            answer = self._remote.settings(self.integration, etag)
+            self._load_cache_with_token(clock())
+            answer = self._remote.settings(self.integration, self.held.etag if self.held else None)
             self.last_answer_at = clock()
             if answer is None:
                 self._confirm()
@@ -295,7 +334,9 @@ class Follower:
             return self._confirm()
         self.refusal = None
         self.hold(accepted)
-        self._save(replace(answer, etag=accepted.etag or ""))
+        keys = {answer.key_id: self._keys.known[answer.key_id]}
+        self._in_use = StoredRelease(replace(answer, etag=accepted.etag or ""), keys)
+        self._save()
         self._changed()
         return None
 
@@ -326,14 +367,17 @@ class Follower:
         if self.held and self.held.source != "server":
             self.held = replace(self.held, source="server")
         self._set_refusal(None)
+        if self._saved_fingerprint != self._remote.token.fingerprint:
+            self._save()
 
-    def _save(self, answer: Answer) -> None:
-        if self._store is None:
+    def _save(self) -> None:
+        if self._store is None or self._in_use is None:
             return
-        keys = {answer.key_id: self._keys.known[answer.key_id]}
+        fingerprint = self._saved_fingerprint = self._remote.token.fingerprint
         offset_s = self._measure_clock_offset_s() if self.held and self.held.override_end else None
+        stored = StoredRelease(self._in_use.answer, self._in_use.keys, self._remote.origin, offset_s or 0, fingerprint)
         try:
-            self._store.save(self.integration, StoredRelease(answer, keys, self._remote.origin, offset_s or 0))
+            self._store.save(self.integration, stored)
         except OSError as error:
             log.warning("%s: the settings could not be kept on disk: %s", self.integration, error)
 

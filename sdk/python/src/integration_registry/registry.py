@@ -359,8 +359,7 @@ class Registry(forks.ForkAware):
             follower.give_up(self._access_problem)
         if self._bootstrap and (stored := read_stored(self._bootstrap.path(name))):
             follower.load_stored(stored, "bootstrap", self._clock())
-        if self._store and (stored := self._store.load(name)):
-            follower.load_stored(stored, "last known good", self._clock())
+        follower.load_cache(self._clock())
         return follower
 
     def _follow(self) -> None:

@@ -1,4 +1,4 @@
-"""Stores the last known good settings on disk, in one file per integration. Files are complete even after a crash."""
+"""Stores the last known good settings on disk, per integration and per token. Files are complete even after a crash."""
 
 import contextlib
 import json
@@ -17,6 +17,8 @@ from .settings import Unusable, read_object
 log = logging.getLogger("integration_registry")
 FORMAT = 1
 LEFT_BEHIND_S = 60
+KEPT_TOKENS = 10
+"""For each integration and environment."""
 PRIVATE = 0o600
 _NAME = re.compile(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 
@@ -30,30 +32,45 @@ class StoredRelease:
     origin: str = ""
     clock_offset_s: float = 0.0
     """How far the registry's clock was ahead of this machine's."""
+    token_fingerprint: str = ""
 
 
 class Store:
-    """A folder with one file per integration. Several processes can share it."""
+    """A folder with a shared file per integration, and a copy per token. Several processes can share it."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
 
-    def path(self, integration: str) -> Path:
+    def path(self, integration: str, fingerprint: str = "") -> Path:
         if not _NAME.fullmatch(integration) or len(integration) > 100:
             raise ValueError(f"{integration[:100]!r} is not the name of an integration")
-        return self.folder / f"{integration}.json"
+        return self.folder / (f"{integration}@{fingerprint}.json" if fingerprint else f"{integration}.json")
 
-    def load(self, integration: str) -> StoredRelease | None:
-        """Return the stored response without verifying it, or None if there is no complete file."""
-        return read_stored(self.path(integration))
+    def load(self, integration: str, fingerprint: str = "") -> StoredRelease | None:
+        """Return the token's response, or else the shared one, without verifying it. None if no file is complete."""
+        own = read_stored(self.path(integration, fingerprint)) if fingerprint else None
+        return own or read_stored(self.path(integration))
+
+    def find_newest(self, integration: str, stored: StoredRelease) -> StoredRelease:
+        """Return the newest response of the same environment, whichever token has fetched it."""
+        for other in self._read_all(integration).values():
+            if _is_behind(stored, other):
+                stored = other
+        return stored
+
+    def has_several_environments(self, integration: str) -> bool:
+        return len({_get_environment(stored) for stored in self._read_all(integration).values()}) > 1
 
     def save(self, integration: str, stored: StoredRelease) -> None:
-        """Replace the file atomically. After a crash or a power failure, either the old or the new file exists."""
-        path = self.path(integration)
+        """Replace the files atomically. After a crash or a power failure, either the old or the new file exists."""
+        paths = dict.fromkeys((self.path(integration, stored.token_fingerprint), self.path(integration)))
         self.folder.mkdir(parents=True, exist_ok=True, mode=0o700)
         with self._lock(integration):
-            if not self._is_behind(path, stored):
-                self.replace(path, serialize(stored))
+            for path in paths:
+                existing = read_stored(path)  # another process may have stored something newer in the meantime
+                if existing is None or not _is_behind(stored, existing):
+                    self.replace(path, serialize(stored))
+            self._delete_old_copies(integration, stored)
 
     def sweep(self) -> None:
         """Delete temporary files of processes that were killed."""
@@ -77,18 +94,22 @@ class Store:
             raise
         _sync_folder(self.folder)
 
-    def _is_behind(self, path: Path, stored: StoredRelease) -> bool:
-        """Whether another process that shares the folder has stored something newer in the meantime."""
-        existing = read_stored(path)
-        if existing is None:
-            return False
-        new_order, existing_order = _get_order(stored), _get_order(existing)
-        return (
-            new_order is not None
-            and existing_order is not None
-            and new_order[:2] == existing_order[:2]
-            and new_order[2:] < existing_order[2:]
-        )
+    def _read_all(self, integration: str) -> dict[Path, StoredRelease]:
+        """Return the complete files that this user can read."""
+        paths = [self.path(integration)]
+        with contextlib.suppress(OSError):
+            paths += self.folder.glob(f"{integration}@*.json")
+        return {path: stored for path in paths if (stored := read_stored(path, logging.DEBUG))}
+
+    def _delete_old_copies(self, integration: str, stored: StoredRelease) -> None:
+        copies = [
+            path
+            for path, other in self._read_all(integration).items()
+            if path != self.path(integration) and _get_environment(other) == _get_environment(stored)
+        ]
+        with contextlib.suppress(FileNotFoundError):  # another process is deleting them
+            for path in sorted(copies, key=os.path.getmtime)[:-KEPT_TOKENS]:
+                path.unlink()
 
     @contextlib.contextmanager
     def _lock(self, integration: str) -> Iterator[None]:
@@ -102,13 +123,13 @@ class Store:
             yield
 
 
-def read_stored(path: Path) -> StoredRelease | None:
+def read_stored(path: Path, log_level: int = logging.WARNING) -> StoredRelease | None:
     try:
         document = read_object(path.read_bytes())
     except (FileNotFoundError, Unusable):
         return None
     except OSError as error:  # for example, a file that another user wrote
-        log.warning("the settings on disk cannot be read: %s", error)
+        log.log(log_level, "the settings on disk cannot be read: %s", error)
         return None
     texts = [document.get(name) for name in ("body", "etag", "key_id", "signature")]
     keys = document.get("keys")
@@ -124,7 +145,8 @@ def read_stored(path: Path) -> StoredRelease | None:
     offset_s = document.get("clock_offset_s")
     if not isinstance(offset_s, int | float):
         offset_s = 0.0
-    return StoredRelease(answer, keys, str(document.get("origin", "")), offset_s)
+    fingerprint = str(document.get("token_fingerprint", ""))
+    return StoredRelease(answer, keys, str(document.get("origin", "")), offset_s, fingerprint)
 
 
 def serialize(stored: StoredRelease) -> bytes:
@@ -139,8 +161,20 @@ def serialize(stored: StoredRelease) -> bytes:
         "keys": dict(stored.keys),
         "body": answer.body.decode(),
         **({"clock_offset_s": stored.clock_offset_s} if stored.clock_offset_s else {}),
+        **({"token_fingerprint": stored.token_fingerprint} if stored.token_fingerprint else {}),
     }
     return json.dumps(document, ensure_ascii=False, indent=1).encode()
+
+
+def _is_behind(stored: StoredRelease, other: StoredRelease) -> bool:
+    """Whether the other response is a newer release of the same registry and environment."""
+    order, other_order = _get_order(stored), _get_order(other)
+    return order is not None and other_order is not None and order[:2] == other_order[:2] and order < other_order
+
+
+def _get_environment(stored: StoredRelease) -> tuple[str, str] | None:
+    order = _get_order(stored)
+    return order[:2] if order else None
 
 
 def _get_order(stored: StoredRelease) -> tuple[str, str, int, int] | None:

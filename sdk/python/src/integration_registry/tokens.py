@@ -1,5 +1,6 @@
 """The token for the registry, given as text, as a file, or as a function. It never appears in messages."""
 
+import hashlib
 import logging
 import os
 import threading
@@ -40,6 +41,11 @@ class Token(forks.ForkAware):
 
     def begin_anew(self) -> None:
         self._lock = threading.Lock()
+
+    @property
+    def fingerprint(self) -> str:
+        """Identifies the last token without revealing it. Empty until a function has returned one."""
+        return self._value and hashlib.sha256(self._value.encode()).hexdigest()[:16]
 
     def value(self) -> str:
         """Return the token to send. Raises NoToken."""

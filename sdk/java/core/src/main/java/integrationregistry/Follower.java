@@ -1,7 +1,6 @@
 package integrationregistry;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,6 +41,8 @@ final class Follower {
   private volatile String etag;
   private String origin;
   private StoredRelease inUse;
+  private String savedFingerprint = "";
+  private boolean cacheAwaitsToken;
   private boolean isConfirmed;
 
   Follower(Integration integration, Remote remote, Options options) {
@@ -51,8 +52,8 @@ final class Follower {
     keys = Objects.requireNonNullElse(options.pinnedKeys, Map.of());
     schedule = new Schedule(this::poll, options.clockMs);
     overrideEnd = new OverrideEnd(integration, options.clockMs, () -> schedule.runWithin(0));
-    load(options.bootstrapDir);
-    load(options.cacheDir);
+    load(options.bootstrapDir, "");
+    loadCache();
     overrideEnd.markCutOff();
   }
 
@@ -66,6 +67,9 @@ final class Follower {
   private void poll() throws InterruptedException {
     schedule.pause(MIN_GAP_MS);
     try {
+      if (cacheAwaitsToken) {
+        loadCacheWithToken();
+      }
       Remote.Answer answer = remote.fetchRelease(integration.name(), etag);
       isServed = true;
       Duration clockOffset = answer.time() == null ? Duration.ZERO : Duration.between(Instant.now(), answer.time());
@@ -73,6 +77,9 @@ final class Follower {
         receive(answer.release().get(), clockOffset);
       } else if (answer.time() != null) {
         updateClockOffset(clockOffset);
+      }
+      if (!savedFingerprint.equals(remote.token.fingerprint())) {
+        save();
       }
       overrideEnd.confirm(answer.time());
       if (!isConfirmed) {
@@ -115,7 +122,7 @@ final class Follower {
 
   private void updateClockOffset(Duration clockOffset) {
     if (clockOffset.minus(inUse.clockOffset()).abs().toSeconds() >= MAX_CLOCK_DRIFT_S) {
-      inUse = new StoredRelease(inUse.release(), inUse.key(), clockOffset);
+      inUse = new StoredRelease(inUse.release(), inUse.key(), clockOffset, "");
       save();
     }
   }
@@ -150,7 +157,7 @@ final class Follower {
     }
     etag = signedRelease.etag();
     origin = signedRelease.origin();
-    inUse = new StoredRelease(signedRelease, key, clockOffset);
+    inUse = new StoredRelease(signedRelease, key, clockOffset, "");
   }
 
   private OverrideEnd.Plan parseOverrideEnd(SignedRelease signedRelease, Settings served) {
@@ -175,33 +182,69 @@ final class Follower {
     }
   }
 
-  private void load(Path folder) {
-    if (folder == null || Files.notExists(resolveFile(folder))) {
+  /** A token from a function is only known at the first request. Until then, no environment is guessed. */
+  private void loadCache() {
+    String fingerprint = remote.token.fingerprint();
+    cacheAwaitsToken = options.cacheDir != null && fingerprint.isEmpty();
+    if (!cacheAwaitsToken || !new Store(options.cacheDir, integration.name()).hasSeveralEnvironments()) {
+      load(options.cacheDir, fingerprint);
+    }
+  }
+
+  private void loadCacheWithToken() {
+    cacheAwaitsToken = false;
+    try {
+      remote.token.value();
+    } finally {
+      load(options.cacheDir, remote.token.fingerprint());
+      overrideEnd.markCutOff();
+    }
+  }
+
+  private void load(Path folder, String fingerprint) {
+    if (folder == null) {
       return;
     }
+    var store = new Store(folder, integration.name());
     try {
-      StoredRelease storedRelease = StoredRelease.load(resolveFile(folder));
-      SignedRelease signedRelease = storedRelease.release();
-      String key = options.pinnedKeys == null ? storedRelease.key() : keys.get(signedRelease.keyId());
-      apply(signedRelease, key, storedRelease.clockOffset());
+      StoredRelease stored = store.load(fingerprint);
+      if (stored == null) {
+        return;
+      }
+      try {
+        applyStored(store.findNewest(stored));
+      } catch (IllegalArgumentException e) {
+        applyStored(stored);
+      }
+      boolean isForeign = !stored.tokenFingerprint().isEmpty() && !stored.tokenFingerprint().equals(fingerprint);
+      if (isForeign && !cacheAwaitsToken && folder.equals(options.cacheDir)) {
+        LOG.warn(
+            "{}: starting from the cached settings of {}, which another token fetched, because the cache folder has "
+                + "none for this token",
+            integration.name(),
+            integration.settings().environment());
+      }
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("{} is not used: {}", resolveFile(folder), e.toString());
+      LOG.warn("{}: the settings in {} are not used: {}", integration.name(), folder, e.toString());
     }
+  }
+
+  private void applyStored(StoredRelease stored) {
+    String key = options.pinnedKeys == null ? stored.key() : keys.get(stored.release().keyId());
+    apply(stored.release(), key, stored.clockOffset());
   }
 
   private void save() {
     if (options.cacheDir == null) {
       return;
     }
+    savedFingerprint = remote.token.fingerprint();
+    var stored = new StoredRelease(inUse.release(), inUse.key(), inUse.clockOffset(), savedFingerprint);
     try {
-      inUse.save(resolveFile(options.cacheDir));
+      new Store(options.cacheDir, integration.name()).save(stored);
     } catch (IOException e) {
       LOG.warn("{}: the settings can't be saved: {}", integration.name(), e.toString());
     }
-  }
-
-  private Path resolveFile(Path folder) {
-    return folder.resolve(integration.name() + ".json");
   }
 
   private static String describe(Exception error) {

@@ -42,7 +42,7 @@ final class Remote {
 
   private final String features;
   private final String origin;
-  private final Token token;
+  final Token token;
   private final HttpClient client;
   private volatile String refusedToken;
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /** A release on disk with its public key and the lead of the registry's clock, in the format that all SDKs share. */
-record StoredRelease(SignedRelease release, String key, Duration clockOffset) {
+record StoredRelease(SignedRelease release, String key, Duration clockOffset, String tokenFingerprint) {
   private static final int FORMAT = 1;
 
   static StoredRelease load(Path file) throws IOException {
@@ -22,7 +22,8 @@ record StoredRelease(SignedRelease release, String key, Duration clockOffset) {
         content.get("signature").required().text(),
         content.get("origin").required().text());
     Duration clockOffset = Duration.ofMillis(Math.round(content.get("clock_offset_s").value().asDouble() * 1_000));
-    return new StoredRelease(release, content.get("keys").get(release.keyId()).text(), clockOffset);
+    String fingerprint = content.get("token_fingerprint").value().asText("");
+    return new StoredRelease(release, content.get("keys").get(release.keyId()).text(), clockOffset, fingerprint);
   }
 
   /** Replaces the file atomically. Only its owner can read it. */
@@ -35,6 +36,7 @@ record StoredRelease(SignedRelease release, String key, Duration clockOffset) {
         "signature", release.signature(),
         "keys", Map.of(release.keyId(), key),
         "clock_offset_s", clockOffset.toMillis() / 1e3,
+        "token_fingerprint", tokenFingerprint,
         "body", release.body()));
     Path folder = file.toAbsolutePath().getParent();
     if (!Files.isDirectory(folder)) {

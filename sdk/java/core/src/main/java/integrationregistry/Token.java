@@ -37,6 +37,11 @@ final class Token {
     }
   }
 
+  /** Identifies the last token without revealing it. Empty until a function has returned one. */
+  String fingerprint() {
+    return value == null ? "" : SignedRelease.sha256(value).substring(0, 16);
+  }
+
   String value() {
     if (file != null) {
       try {

@@ -62,7 +62,7 @@ public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
-          + "deadlines warnings modes base_url graphql credential-failures unknown_outcomes "
+          + "deadlines warnings token_function modes base_url graphql credential-failures unknown_outcomes "
           + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
   /** The harness whose call this thread makes. */
   private static final ThreadLocal<Harness> CALLER = new ThreadLocal<>();
@@ -108,7 +108,7 @@ public final class Harness {
       }
     };
     appender.start();
-    for (Class<?> source : List.of(Call.class, ProcessedEvents.class)) {
+    for (Class<?> source : List.of(Call.class, ProcessedEvents.class, Follower.class)) {
       var logger = (Logger) LoggerFactory.getLogger(source);
       appender.setContext(logger.getLoggerContext());
       logger.setLevel(Level.WARN);
@@ -145,6 +145,8 @@ public final class Harness {
 
   private Object start(JsonNode command) {
     stop();
+    warnings.clear();
+    CALLER.set(this);
     try {
       context = newContext(command);
     } catch (BeansException e) {
@@ -153,7 +155,6 @@ public final class Harness {
     face = command.path("face").asText("sync");
     integration = context.getBean(Registry.class).integration(command.path("integration").asText());
     changes.clear();
-    warnings.clear();
     integration.onChange((previous, current) -> {
       throw new IllegalStateException("a listener that fails");
     });
@@ -222,6 +223,12 @@ public final class Harness {
     applicationContext.registerBean(RegistryCustomizer.class, () -> builder -> {
       if (command.has("registry_proxy")) {
         builder.connections(buildProxiedClient(command.path("registry_proxy")));
+      }
+      if (command.path("token_function").asBoolean()) {
+        builder.tokenSupplier(() -> {
+          CALLER.set(this);
+          return command.path("token").asText();
+        });
       }
       if (command.path("clock").asBoolean()) {
         builder.clockMs = skippedMs::get;
