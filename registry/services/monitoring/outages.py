@@ -127,7 +127,10 @@ class Caller:
             and self.reading.source == SDK
             and self.reading.contract not in self.release.settings["contracts"]
         ):
-            return f"The live version has no contract {self.reading.contract}, but the service calls it."
+            return (
+                f"The live version has no contract {self.reading.contract}, but the service calls it. "
+                "That fails in the mode full. In the mode signed, the calls are still sent, so check the provider."
+            )
         if own_ms := self.ending_own_timeout_ms:
             return f"Calls hit the service's own timeout of {format_ms(own_ms)}."
         has_timed_out = self.reading.source == SDK and self.reading.cause == "cut_off" and self.reading.is_known
