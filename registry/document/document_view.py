@@ -222,9 +222,11 @@ class DocumentView:
     @cached_property
     def shared_test_time(self) -> datetime | None:
         """When the scenarios were tested, if several results are from one run. The margin then says it once."""
+        if not self.record.testing.scenarios:
+            return None
         results = self.scenario_results or {}
-        standings = filter(None, (results.get(scenario.title or "") for scenario in self.record.testing.scenarios))
-        times: list[datetime] = [standing.tested_at.replace(microsecond=0) for standing in standings]
+        titles = [scenario.title for scenario in self.record.testing.scenarios if scenario.title in results]
+        times: list[datetime] = [results[title or ""].tested_at.replace(microsecond=0) for title in titles]
         return times[0] if len(times) > 1 and len(set(times)) == 1 else None
 
     def build_link(self, page: str, *arguments: str) -> str:

@@ -57,7 +57,7 @@ def render_margin(canvas: Canvas) -> SafeString:
 def _list_promises(view: DocumentView, block: Node) -> list[tuple[Node, Promise]]:
     """A block that shows its test results needs no remark that they passed."""
     promises = view.promises_by_block.get(block.address, [])
-    if block.block.has_test_results and view.scenario_results:
+    if promises and block.block.has_test_results and view.scenario_results:
         return [(node, promise) for node, promise in promises if promise.state != State.HOLDS]
     return promises
 
