@@ -14,7 +14,6 @@ from registry.document.reading.assembling import draw_document
 from registry.services.authoring.verdicts import apply_own_rules
 from registry.services.real_calls import withhold_praise
 
-MAX_CONSEQUENCES = 24
 BySubject = list[tuple[str, list[Consequence]]]
 
 
@@ -56,7 +55,7 @@ class Comparison:
     def consequences(self) -> BySubject:
         before, after = self.view.before, self.view.record
         consequences = assess(before, after, self._unlisted_effects, matching=self.view.word_matching)
-        return _group_by_subject(withhold_praise(consequences, before, after)[:MAX_CONSEQUENCES])
+        return _group_by_subject(withhold_praise(consequences, before, after))
 
     @property
     def pictures(self) -> list[policy_picture.Picture]:

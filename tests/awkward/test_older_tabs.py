@@ -53,7 +53,8 @@ PLANS = {"override-extend", "override-new", "release", "wait-longer"}
 NO_EDITS = NEW_ROWS | VERSIONS | PLANS | {"list-columns"}
 """Forms that are filled in when they open, but send no stored row back. A list's columns come from its address."""
 VIEWS_WITHOUT_EDITS = {
-    *("corrections.discard", "destinations.source_destinations", "invitations.invite", "new_integration.new"),
+    *("corrections.discard", "destinations.source_destinations", "invitations.invite"),
+    "new_integration._render_first_page",
     *("organisation.set_up", "organisation.set_up_with_first_account", "drafts_aside.put_aside", "sources.new"),
     "withholdings.search",
 }

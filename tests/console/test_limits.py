@@ -19,6 +19,7 @@ from tests.source_modules import iter_modules, list_templates
 LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 """The names of limits on lists. The excluded endings limit a text, or the suggestions of a free-text field."""
 EXCEPTIONS = {
+    "registry/document/comparing/change_effects.py MAX_UNDONE": "an effect that isn't traced gets a row of its own",
     "console/catalog/unmatched_calls.py MAX_COMPARED": "the names that a typo is compared with",
     "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",
     "console/dead_letters/sources.py MAX_PATHS": "examples of a full path",

@@ -33,6 +33,7 @@ NOT_ABOUT_THE_RECORD = re.compile(
 """Forms, and what services get: words are never served."""
 NAMES = re.compile(
     r"/systems/\S* (saga\.orchestrator|topics\.\d\.consumer_groups)|"
+    r"/integrations/(\?.*|[^/]+/(deprecate|retire)/)? saga\.orchestrator|"
     r".* (overview\.project|parties\.\d\.contact)|/topics/(\?.*)? .*\.(broker|consumer_groups)"
 )
 """By page and field: names to filter by or to write to. Words such as "not published" can't stand for those."""

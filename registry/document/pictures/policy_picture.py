@@ -268,7 +268,7 @@ def _build_timeline(contract: Contract, calls: _Calls) -> Timeline | None:
     if longest_ms is None:
         sentence += " without an answer. A slow answer has no signed limit"
     elif longest_ms > length_ms:
-        sentence += f" without an answer, or {format_ms(longest_ms)} with a slow one"
+        sentence += " without an answer. A slow answer can last until the total timeout"
     sentence += f".{reason or _describe_load(calls)}"
     return Timeline(calls.name, segments, total_ms, sentence, attempts, longest_ms)
 

@@ -121,7 +121,10 @@ def test_reads_and_writes_get_a_line_each_where_they_differ():
 @pytest.mark.parametrize(
     ("policy", "sentence"),
     [
-        ({"timeouts": {"read_ms": 1000, "total_ms": 5000}}, "1 s without an answer, or 5 s with a slow one."),
+        (
+            {"timeouts": {"read_ms": 1000, "total_ms": 5000}},
+            "1 s without an answer. A slow answer can last until the total",
+        ),
         ({"timeouts": {"read_ms": 1000}}, "1 s without an answer. A slow answer has no signed limit."),
         ({"timeouts": {"read_ms": 1000, "total_ms": 5000}, "retry": {"attempt_timeout_ms": 2000}}, "2 s."),
         ({"timeouts": {"total_ms": 5000}}, "5 s."),

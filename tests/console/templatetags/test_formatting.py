@@ -104,10 +104,8 @@ def test_settings_are_read_in_the_order_of_the_document() -> None:
     body = {"contracts": {"api": {"timeouts": {"total_ms": 7500, "connect_ms": 500}, "protocol": "rest"}}}
     [block] = settings_table.build_blocks(body, body)
     assert block.details == [settings_table.Group("Contract", (settings_table.Value("Protocol", "protocol", "REST"),))]
-    assert [(value.label, value.text) for value in block.groups[0].values] == [
-        ("Connect timeout", "500 ms"),
-        ("Total timeout", "7.5 s"),
-    ]
+    sentence = " ".join(block.groups[0].sentences.split())
+    assert "<b>500 ms</b> to connect, <b>7.5 s</b> in all" in sentence
 
 
 def test_the_rows_of_a_schema_are_escaped():
