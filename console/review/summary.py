@@ -42,13 +42,14 @@ def build_context(
     earlier_rounds = [other for other in own_rounds if other.round < review.round]
     approval = next((other for other in rounds if base and other.revision_id == base.pk), None)
     document: dict[str, Any] = draw_document(view)
+    base_view = _compare_with_base(view, review)
     if compared_round:
-        document["listed_changes"] = _list_changes_since_round(view, review, compared_round)
+        document["listed_changes"] = _list_changes_since_round(base_view, review, compared_round)
     return {
         **document,
         "change_count": sum(not change.since for change in document["listed_changes"]),
         "connections": opening.list_connections(view) if view.before is None else [],
-        "own_consequences": _compare_with_base(view, review).consequences if review.is_open else [],
+        "own_consequences": base_view.consequences if review.is_open else [],
         "findings": shown_findings.group_findings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),
         "lost_values": taking_up.group_losses(taking_up.list_review_losses(review)) if review.is_open else [],
@@ -67,14 +68,14 @@ def _compare_with_base(view: DocumentView, review: Review) -> DocumentView:
 
 
 def _list_changes_since_round(
-    view: DocumentView, review: Review, compared_round: Review
+    base_view: DocumentView, review: Review, compared_round: Review
 ) -> list[change_list.ListedChange]:
     """The verdict is about all that a signature covers, so it belongs to the changes since the approved version."""
-    changes = change_list.list_changes(DocumentView(view.record, compared_round.record, slug=view.slug))
+    changes = change_list.list_changes(DocumentView(base_view.record, compared_round.record, slug=base_view.slug))
     base = review.revision.based_on
     if base is None:
         return changes
-    older = change_list.list_changes(_compare_with_base(view, review))
+    older = change_list.list_changes(base_view)
     return change_list.add_older_changes(changes, older, base.version)
 
 

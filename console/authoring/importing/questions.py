@@ -47,18 +47,18 @@ def arrange(answers: Answers, preview: Preview | None, *, is_new: bool) -> Quest
     open_names += ["name", "slug", *(name for name in ("criticality", "project") if name not in stated)]
     if not preview or preview.asks_for_purpose:
         open_names.append("purpose")
-    given = list(answers.given)
-    if "name" in given:
+    answered_names = list(answers.given)
+    if "name" in answered_names:
         # Whoever has filled in the form has left these empty on purpose.
-        given += [name for name in ("slug", "project") if name in open_names]
+        answered_names += [name for name in ("slug", "project") if name in open_names]
     hidden = {name: getattr(answers, name) for name in UNSEEN} | {"given": " ".join(answers.given)}
     if answers.through:
         hidden["through"] = answers.spellings.get(answers.through, answers.through)
     if not preview:
         hidden |= {f"team:{slug}": team for slug, team in answers.teams.items()}
         hidden |= {f"external:{slug}": "on" for slug in answers.external}
-    asked = [name for name in open_names if name not in given]
-    return Questions(asked, given, {name: text for name, text in hidden.items() if text})
+    unanswered_names = [name for name in open_names if name not in answered_names]
+    return Questions(unanswered_names, answered_names, {name: text for name, text in hidden.items() if text})
 
 
 def list_team_questions(preview: Preview, new_systems: Collection[System], *, by: Person) -> list[TeamQuestion]:
