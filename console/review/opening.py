@@ -37,7 +37,7 @@ def _iter_contracts(view: DocumentView, names: dict[str, str]) -> Iterator[Conne
         if not (flow.source and flow.target and contract.protocol):
             continue
         source, target, through = (names.get(slug, slug) for slug in (flow.source, flow.target, flow.through))
-        protocol = contract.protocol_name or labels.format_choice(contract.protocol)
+        protocol = labels.name_protocol(contract.protocol, contract.protocol_name)
         if flow.kind == "undirected":
             sentence = f"{source} and {target} exchange files"
         elif contract.protocol == "file":

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from django.template.loader import render_to_string
 
+from console.review.opening import list_connections
 from registry.design.diff import assess, judge_records
 from registry.design.record import documents
 from registry.document.comparing.change_list import list_changes
@@ -168,3 +169,9 @@ def test_without_a_timeout_the_worst_case_has_no_limit(draft, ann, cora):
     [line] = page.select("[data-not-stated]")
     assert "Overview: Impact if down · " in read_text(line)
     assert read_text(page).count("Not stated.") == 1
+
+
+def test_the_opening_ignores_the_name_of_a_protocol_that_was_chosen_before():
+    contract = {"consumer": "till", "provider": "bank", "protocol": "rest", "protocol_name": "HL7"}
+    [connection] = list_connections(DocumentView(documents.parse({"contracts": [contract]})))
+    assert connection.sentence == "till calls bank over REST."
