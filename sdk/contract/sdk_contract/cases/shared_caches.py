@@ -83,7 +83,11 @@ def _fetch(bench: Bench, token: str, environment: str, number: int, epoch: int =
 def _start_offline(bench: Bench, token: str, **options: Any) -> tuple[int | None, list[str]]:
     """Return the release in use, and the warnings about another token."""
     bench.registry.token, bench.registry.status = token, 503
+    bench.harness.query("stop")
+    earlier_requests = len(bench.registry.asked)
     bench.start(token=token, wait_s=PATIENCE_S, **options)
+    # An SDK may be ready before its token function has answered. It knows the token when it asks the registry.
+    bench.wait_until(PATIENCE_S, lambda: len(bench.registry.asked) > earlier_requests, "a request for the settings")
     state = bench.state()
     return state["release"], [warning for warning in state.get("warnings", ()) if "another token" in warning]
 
