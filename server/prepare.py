@@ -13,7 +13,7 @@ from django.contrib.staticfiles.finders import get_finders
 from django.core.management import CommandError, call_command
 from django.db import DatabaseError, connection
 
-from server.config.environment import env_flag
+from server.config.environment import BadEnvironment, env_flag
 from server.launching.programs import lock_folder
 from server.places import DEMO_ACCESS_FILE, DEMO_HISTORY_MARKER
 from server.progress import step
@@ -21,7 +21,11 @@ from server.progress import step
 
 def main() -> int:
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
-    django.setup()
+    try:
+        django.setup()
+    except BadEnvironment as error:
+        print(error, file=sys.stderr)
+        return 1
     if sys.argv[1:] == ["--static"]:
         return prepare_for_serving()
     try:

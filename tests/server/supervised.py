@@ -60,7 +60,7 @@ class Registry:
     def start_and_fail(self) -> str:
         """Start the supervisor, which must fail, and return its output."""
         self.process = self.launch()
-        assert self.process.wait(20) == 1
+        assert self.process.wait(STARTS_WITHIN_S) == 1
         return self.read_output()
 
     def read_output(self) -> str:

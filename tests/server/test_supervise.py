@@ -121,6 +121,15 @@ def test_a_port_in_use_is_named_before_anything_starts(registry: Registry) -> No
     assert not (registry.state / "postgres").exists()
 
 
+def test_an_invalid_variable_is_named_without_a_traceback(registry: Registry, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("BROKER_NETWORKS", "127.0.0.0/8")
+
+    output = registry.start_and_fail()
+
+    assert "BROKER_NETWORKS: 127.0.0.0/8 has no port." in output
+    assert "Traceback" not in output
+
+
 def test_kill_9_of_the_supervisor_leaves_no_process(running: Registry) -> None:
     assert len(running.list_processes()) >= 6
 
