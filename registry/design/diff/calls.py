@@ -20,7 +20,7 @@ from .consequence import (
     format_integer,
     format_number,
 )
-from .worst_cases import compute_first_failure_ms, compute_longest_ms, compute_opens_after_ms
+from .worst_cases import compute_first_failure_ms, compute_opens_after_ms
 
 Calculation = Callable[[Contract, Policy], float | None]
 Formatter = Callable[[float], str]
@@ -59,7 +59,7 @@ def _compute_worst_case(contract: Contract, policy: Policy) -> float | None:
     """A connection stays open, so no timeout limits it."""
     if contract.traits.operation == "frame" or has_only_streams(contract):
         return None
-    return compute_longest_ms(policy)
+    return policy.compute_longest_ms()
 
 
 KEY_MEASURES = (

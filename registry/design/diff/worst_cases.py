@@ -4,12 +4,6 @@ from ..record.policy import CircuitBreaker, Policy
 from .consequence import NEVER
 
 
-def compute_longest_ms(policy: Policy) -> int | None:
-    """Return the maximum duration of a call with all attempts and delays."""
-    times = [limit for limit in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if limit is not None]
-    return min(times, default=None)
-
-
 def compute_first_failure_ms(policy: Policy) -> int | None:
     """Return the maximum time until the first attempt fails."""
     timeouts = policy.timeouts

@@ -265,6 +265,11 @@ class Policy(Part):
     environments: tuple[EnvironmentPolicy, ...] = list_field()
     """Settings that differ between environments."""
 
+    def compute_longest_ms(self) -> int | None:
+        """Return the maximum duration of a call with all attempts and delays, within the total timeout."""
+        limits_ms = (self.retry.compute_longest_ms(), self.timeouts.total_ms)
+        return min((limit for limit in limits_ms if limit is not None), default=None)
+
     def for_environment(self, environment: str) -> "Policy":
         """Return the policy for `environment`, with its own values instead of the general ones."""
         overrides = next((policy for policy in self.environments if policy.environment == environment), None)

@@ -318,16 +318,13 @@ def check_deduplication_below_retries(scope: Scope[Deduplication]) -> RuleResult
     if window is None or scope.part.strategy in (None, "none"):
         return
     for contract in scope.record.contracts:
-        policy = contract.policy
-        limits_ms = [
-            limit for limit in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if limit is not None
-        ]
-        if limits_ms and policy.retry.max_retries and to_seconds(window) * 1_000 < min(limits_ms):
+        longest_ms = contract.policy.compute_longest_ms()
+        if longest_ms and contract.policy.retry.max_retries and to_seconds(window) * 1_000 < longest_ms:
             yield (
                 "window",
                 f"IDs are kept for {format_duration(window)}, but {contract.name or 'a call'} is retried for up to "
-                f"{format_ms(min(limits_ms))}.",
-                f"Use {format_seconds(-(-min(limits_ms) // 1_000))} or more.",
+                f"{format_ms(longest_ms)}.",
+                f"Use {format_seconds(-(-longest_ms // 1_000))} or more.",
             )
             return
 
