@@ -164,7 +164,8 @@ def _preview_file(request: PageRequest, typed: FormData, upload: Upload) -> Http
         answers["through"] = typed["through"]
     if any(typed.values()):
         answers |= _rehearse(typed, upload, get_user(request))
-    answers |= {"given": " ".join(name for name in PASSED_ON if name in answers), "kind": typed["start"]}
+    answers["from_first_form"] = " ".join(name for name in PASSED_ON if name in answers)
+    answers["kind"] = typed["start"]
     texts = {name: str(value) for name, value in typed.items() if value}
     first_answers.remember(request, upload, typed=texts, answers=answers)
     return redirect("import-new", upload.pk)

@@ -71,7 +71,7 @@ class Answers:
     address: str = ""
     written_by: str = ""
     protocol_name: str = ""
-    given: Collection[str] = ()
+    from_first_form: Collection[str] = ()
     """The names of the answers that come from *New integration*. The preview doesn't ask for them again."""
     described: str = ""
     contract: str = ""
@@ -122,7 +122,7 @@ class Answers:
         teams = {name.removeprefix("team:"): str(post[name]) for name in post if name.startswith("team:")}
         values["teams"] = {system: team.replace("\x00", "").strip() for system, team in teams.items()}
         values["external"] = {name.removeprefix("external:") for name in post if name.startswith("external:")}
-        values["given"] = tuple(post.get("given", "").split())
+        values["from_first_form"] = tuple(post.get("from_first_form", "").split())
         side_for_all = post.get("all")
         take: dict[str, Side] = {
             name.removeprefix("take:"): "theirs" if (side_for_all or value) == "theirs" else "mine"

@@ -182,7 +182,7 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
         overruling.compare_overview()
         document = overruling.apply_kind(document)
     asked_roles = matching.ROLES if guessed else ()
-    if parsed.format == "markdown" or (not guessed and effective.given):
+    if parsed.format == "markdown" or (not guessed and effective.from_first_form):
         stated = matching.find_stated_sides(parsed.document, before)
         asked_roles = tuple(role for role in matching.ROLES if role not in stated)
         stated |= {role: getattr(effective, role) for role in stated if not draft and getattr(effective, role)}

@@ -30,7 +30,7 @@ class Overruling:
     def compare_title(self) -> None:
         """An API description names no system, but its title usually means one."""
         sides, title = self.answers.sides, names.slugify(self.parsed.title)
-        if sides.described not in self.answers.given or not title or not sides.own:
+        if sides.described not in self.answers.from_first_form or not title or not sides.own:
             return
         if matching.find_closest_system(title, [sides.own]) != sides.own:
             self.differences.append(

@@ -17,8 +17,8 @@ UNSEEN = ("kind", "written_by", "protocol_name", "contract")
 class Questions:
     """The names of the preview's fields."""
 
-    asked: list[str]
-    given: list[str]
+    unanswered: list[str]
+    answered: list[str]
     hidden: dict[str, str]
 
 
@@ -47,11 +47,11 @@ def arrange(answers: Answers, preview: Preview | None, *, is_new: bool) -> Quest
     open_names += ["name", "slug", *(name for name in ("criticality", "project") if name not in stated)]
     if not preview or preview.asks_for_purpose:
         open_names.append("purpose")
-    answered_names = list(answers.given)
+    answered_names = list(answers.from_first_form)
     if "name" in answered_names:
         # Whoever has filled in the form has left these empty on purpose.
         answered_names += [name for name in ("slug", "project") if name in open_names]
-    hidden = {name: getattr(answers, name) for name in UNSEEN} | {"given": " ".join(answers.given)}
+    hidden = {name: getattr(answers, name) for name in UNSEEN} | {"from_first_form": " ".join(answers.from_first_form)}
     if answers.through:
         hidden["through"] = answers.spellings.get(answers.through, answers.through)
     if not preview:
