@@ -225,14 +225,13 @@ public final class Harness {
         builder.connections(buildProxiedClient(command.path("registry_proxy")));
       }
       if (command.path("token_function").asBoolean()) {
-        builder.tokenSupplier(() -> {
-          CALLER.set(this);
-          return command.path("token").asText();
-        });
+        builder.tokenSupplier(() -> command.path("token").asText());
       }
-      if (command.path("clock").asBoolean()) {
-        builder.clockMs = skippedMs::get;
-      }
+      // All SDKs share their threads. Each background task reads its SDK's clock first, which shows whose it is.
+      builder.clockMs = () -> {
+        CALLER.set(this);
+        return command.path("clock").asBoolean() ? skippedMs.get() : Schedule.nowMs();
+      };
     });
     applicationContext.register(RegistryAutoConfiguration.class);
     applicationContext.refresh();
