@@ -94,7 +94,10 @@ class Follower {
   /** @param {unknown} error */
   #fail(error) {
     const reason = describe(error).slice(0, 500);
-    if (reason !== this.integration.problem) this.integration.warn(`the settings can't be updated: ${reason}`);
+    if (reason !== this.integration.problem) {
+      const inUse = this.#current ? `; they are those of ${this.#current.settings.environment}` : "";
+      this.integration.warn(`the settings can't be updated: ${reason}${inUse}`);
+    }
     this.integration.problem = reason;
     this.override.noteCutOff();
     if (error instanceof StatusError && error.status === 404 && !this.wasMissing) {

@@ -37,6 +37,14 @@ def a_file_that_names_no_token_is_used_without_a_warning(bench: Bench) -> None:
     assert _start_offline(bench, PRODUCTION) == (4, [])
 
 
+@case("caches", "warnings", "files")
+def a_start_without_the_registry_names_the_environment_of_its_files(bench: Bench) -> None:
+    _write_as_older_sdk(bench, "production", 4)
+    bench.registry.token, bench.registry.status = STAGING, 503
+    bench.start(token=STAGING, cache_dir=str(bench.folder / "empty"), bootstrap_dir=str(bench.folder))
+    bench.wait_until(PATIENCE_S, lambda: "those of production" in str(bench.state()["warnings"]), "a warning")
+
+
 @case("caches")
 def a_file_that_names_no_token_only_wins_if_it_is_newer_in_the_same_environment(bench: Bench) -> None:
     _fetch(bench, PRODUCTION, "production", 3)

@@ -292,7 +292,9 @@ class Follower:
             self._run_locked(lambda: self._cadence.record_failure(clock()))
         except Away as error:
             retry_after_s = error.retry_after_s
-            self._record_problem(str(error), logging.INFO if self.held else logging.WARNING, is_away=True)
+            # A bootstrap file may be of another environment than the token.
+            is_harmless = self.held is not None and self.held.source != "bootstrap"
+            self._record_problem(str(error), logging.INFO if is_harmless else logging.WARNING, is_away=True)
             self._run_locked(lambda: self._cadence.record_failure(clock(), retry_after_s))
         except BaseException:
             self._run_locked(lambda: self._cadence.record_failure(clock()))
@@ -310,6 +312,8 @@ class Follower:
         """Store why there are no new settings. A repeated reason is logged only once."""
         if problem != self.problem and not self._remote.is_closed:
             consequence = "the last settings stay in use" if self.held else "there are no settings yet"
+            if self.held and self.held.settings.environment:
+                consequence += f"; they are those of {self.held.settings.environment}"
             log.log(level, "%s: %s; %s", self.integration, problem, consequence)
         self.problem, self.is_away, self.is_refused = problem, is_away, is_refused
 

@@ -105,7 +105,8 @@ final class Follower {
   private void fail(Exception error) {
     String reason = describe(error);
     if (!reason.equals(integration.problem)) {
-      LOG.warn("{}: the settings can't be updated: {}", integration.name(), reason);
+      String environment = inUse == null ? "" : "; they are those of " + integration.settings().environment();
+      LOG.warn("{}: the settings can't be updated: {}{}", integration.name(), reason, environment);
     }
     integration.problem = reason;
     overrideEnd.markCutOff();
