@@ -27,8 +27,7 @@ from registry.models import (
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, TRAFFIC_RETENTION
 from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, SIGNED_PERCENT, Health, find_window_start, select_health
-from registry.services.live.safeguard import SUSPICION_WINDOW
-from registry.services.monitoring import latest_calls, reported_timeouts
+from registry.services.monitoring import latest_calls, outage_changes, reported_timeouts
 from registry.services.monitoring.reported_timeouts import ReportedTimeouts
 from registry.support.shortening import shorten, widen
 from registry.telemetry import reported
@@ -160,10 +159,10 @@ class Outage:
     environment: Environment
     callers: list[Caller] = field(default_factory=list)
     """The worst first."""
-    change: Release | None = None
-    """The last release for the callers or the provider, if the failures began soon after it."""
+    changes: list[Release] = field(default_factory=list)
+    """The releases for the callers or the provider, from shortly before the failures until now. The oldest first."""
     earlier_release: Release | None = None
-    """What a roll-back of that change would return to."""
+    """What a rollback of a suspect version would return to."""
     contact: str = ""
     elsewhere: list[Caller] = field(default_factory=list)
     """A caller for each other environment in which it is broken too."""
@@ -398,9 +397,24 @@ def _add_changes(outages: list[Outage]) -> None:
     for release in releases.defer("body", "revision__document", "integration__search_text"):
         history[release.integration_id, release.environment_id].append(release)
     for outage in outages:
+        changes = []
         for integration_id in integration_ids[outage.group]:
-            _consider_changes(outage, history[integration_id, outage.environment.pk])
+            changes += outage_changes.list_changes(history[integration_id, outage.environment.pk], outage.since)
+        changes.sort(key=lambda change: (change.release.released_at, change.release.pk))
+        outage.changes = [change.release for change in changes]
+        outage.earlier_release = _find_rollback_target(outage, changes)
     _add_earlier_releases(list(chain.from_iterable(outage.callers for outage in outages)), history)
+
+
+def _find_rollback_target(outage: Outage, changes: list[outage_changes.Change]) -> Release | None:
+    """A version that went live during the outage may be its repair. It is only suspect once its own calls fail."""
+    for change in reversed(changes):
+        callers = [caller for caller in outage.callers if caller.integration.pk == change.release.integration_id]
+        failing_numbers = set().union(*(caller.latest.failing_releases for caller in callers))
+        has_failed = change.release.number <= max(failing_numbers, default=0)
+        if has_failed or change.release.released_at <= outage.since + outage_changes.START_UNCERTAINTY:
+            return change.rollback_target
+    return None
 
 
 def _add_earlier_releases(callers: list[Caller], history: dict[tuple[int, int], list[Release]]) -> None:
@@ -429,21 +443,3 @@ def _find_used_releases(caller: Caller, releases: list[Release]) -> set[int]:
         if released_s < minute_s - REPORT_EVERY_SECONDS:
             break
     return keys
-
-
-def _consider_changes(outage: Outage, releases: list[Release]) -> None:
-    """`releases` are those of one integration, the newest first. Its first release changed no settings."""
-    for index, release in enumerate(releases[:-1]):
-        # The start is only known to the minute. An override within that minute is more likely the response,
-        # and so is the end of that override.
-        previous = releases[index + 1]
-        ends_response = release.kind == Release.Kind.OVERRIDE_ENDED and previous.released_at > outage.since
-        latest = outage.since if release.override_id or ends_response else outage.since + timedelta(minutes=1)
-        if release.is_extension or not outage.since - SUSPICION_WINDOW <= release.released_at <= latest:
-            continue
-        if outage.change is None or outage.change.released_at < release.released_at:
-            outage.change = release
-            is_served = all(later.revision_id == release.revision_id for later in releases[:index])
-            is_new_version = is_served and previous.revision.number < release.revision.number
-            outage.earlier_release = previous if is_new_version else None
-        return

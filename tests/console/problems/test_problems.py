@@ -209,7 +209,7 @@ def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zo
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     report_minutes((35, 35, "closed"), timeouts=35)
     page = text(sign_in(oncall).get("/problems/"))
-    assert f"Calls hit the read timeout of 2 s. Changed around the start of the outage: {approved.name} 1.1" in page
+    assert f"timeout of 2 s. Changed around the start of the outage or since: {approved.name} 1.1" in page
     (card,) = list_cards(zoe)
     assert card.actions[0].label == "Roll back to 1.0" and sign_in(zoe).get(card.actions[0].url).status_code == 200
 
@@ -219,7 +219,7 @@ def test_the_end_of_an_override_that_answered_an_outage_is_no_suspect(approved, 
     patch = {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}
     production = catalog.environments["production"]
     overrides.end(overrides.begin(approved, production, patch=patch, reason="Outage", minutes=30, by=oncall), by=oncall)
-    assert [card.outage.change for card in list_cards(oncall)] == [None]
+    assert [card.outage.changes for card in list_cards(oncall)] == [[]]
 
 
 def test_a_breaker_is_open_since_its_first_opening(approved, oncall):
