@@ -53,6 +53,10 @@ class Instance(models.Model):
 
 HAS_ENDED = Q(instance__features__contains=[LAST_REPORT])
 """For reports: whether their process ended normally."""
+IS_COUNTED_BREAKER = f"""(
+    breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open') OR breaker.value ? 'caller_timeout_ms'
+    OR NOT EXISTS (SELECT FROM registry_instance WHERE id = instance_id AND '{LAST_REPORT}' = ANY(features)))"""
+"""For an entry `breaker` of a report. The closed breaker of a process that has ended is no sign that calls pass."""
 
 
 class InstanceReportQuerySet(models.QuerySet["InstanceReport"]):

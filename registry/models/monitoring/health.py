@@ -15,7 +15,7 @@ from registry.telemetry.current import SDK, WINDOW_S, Doubt, Reading, add_up, ch
 
 from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment
-from ..live.instances import REPORT_EVERY_SECONDS
+from ..live.instances import IS_COUNTED_BREAKER, REPORT_EVERY_SECONDS
 from ..sql import Sql
 from .health_points import round_down
 
@@ -45,7 +45,7 @@ _HEALTH = f"""
         'reports', ARRAY(
             SELECT jsonb_build_array(
                 environment_id, breaker.key, extract(epoch FROM max(reported_at)),
-                count(*) FILTER (WHERE reported_at >= asked.reported_since),
+                count(*) FILTER (WHERE reported_at >= asked.reported_since AND {IS_COUNTED_BREAKER}),
                 count(*) FILTER (WHERE reported_at >= asked.reported_since
                     AND breaker.value ->> 'state' IN ('open', 'half_open', 'forced_open')),
                 min(coalesce(breaker.value ->> 'opened_at', breaker.value ->> 'since'))

@@ -22,7 +22,7 @@ from registry.models import (
     Rollout,
     ScheduledRelease,
 )
-from registry.models.live.instances import HAS_ENDED, SILENT_AFTER
+from registry.models.live.instances import HAS_ENDED, IS_COUNTED_BREAKER, SILENT_AFTER
 
 IntegrationEnvironmentKey = tuple[int, int]
 """The primary keys of an integration and an environment."""
@@ -78,7 +78,7 @@ class InstanceStatus:
 
     @property
     def has_ended(self) -> bool:
-        return features.LAST_REPORT in self.report.instance.features and self.state in ("behind", "silent")
+        return features.LAST_REPORT in self.report.instance.features and self.state in ("on", "behind", "silent")
 
     @property
     def miscounted_contracts(self) -> list[str]:
@@ -244,14 +244,15 @@ def _list_newer_releases(
     return list(later.order_by("number").values_list("number", "released_at")[:200])
 
 
-_BREAKERS = """
+_BREAKERS = f"""
     SELECT breaker.key, breaker.value ->> 'state', count(*), min(breaker.value ->> 'since'),
         min((breaker.value ->> 'caller_timeout_ms')::bigint),
         min(coalesce(breaker.value ->> 'opened_at', breaker.value ->> 'since'))
     FROM registry_instancereport report, jsonb_each(report.breakers) breaker
     WHERE report.integration_id = %s AND report.environment_id = %s AND report.reported_at >= %s
+        AND {IS_COUNTED_BREAKER}
     GROUP BY 1, 2 ORDER BY 1, 3 DESC, 2
-"""
+"""  # noqa: S608
 
 
 def load_breakers(integration: Integration, environment: Environment) -> dict[str, list[Breaker]]:

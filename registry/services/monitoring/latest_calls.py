@@ -8,6 +8,7 @@ from datetime import timedelta
 from django.db.models import OuterRef, Subquery
 from django.utils import timezone
 
+from registry.delivery.features import LAST_REPORT
 from registry.design.quantities.plurals import format_count
 from registry.models import Instance
 from registry.models.live.instances import REPORT_EVERY_SECONDS
@@ -25,6 +26,7 @@ class LatestCalls:
     calls: Counter[str] = field(default_factory=Counter)
     failed: Counter[str] = field(default_factory=Counter)
     failing_releases: set[int] = field(default_factory=set)
+    ended: set[str] = field(default_factory=set)
 
     @property
     def sentence(self) -> str:
@@ -36,7 +38,7 @@ class LatestCalls:
     def failing_instances(self) -> str:
         """A sentence that names the failing instances, if the others succeeded too often for that to be chance."""
         failing = sorted(+self.failed)
-        working = (+self.calls).keys() - failing
+        working = (+self.calls).keys() - failing - self.ended
         if not failing or any(self.failed[name] < MIN_EVIDENCE for name in failing):
             return ""
         share = self.failed.total() / sum(self.calls[name] for name in failing)
@@ -54,14 +56,16 @@ def load(integration_ids: Iterable[int]) -> dict[tuple[int, int, str], LatestCal
     """Return the calls by the IDs of integration and environment, and by contract. Any of them can be looked up."""
     instance = Instance.objects.filter(pk=OuterRef("instance_id"))
     totals = ProcessTotal.objects.filter(integration__in=integration_ids, reported_at__gt=timezone.now() - MAX_AGE)
-    of_instance = [Subquery(instance.values(column)) for column in ("environment", "name")]
+    of_instance = [Subquery(instance.values(column)) for column in ("environment", "name", "features")]
     rows = totals.values_list("integration", *of_instance, "release_number", "last_calls")
     by_place: dict[tuple[int, int, str], LatestCalls] = defaultdict(LatestCalls)
-    for integration_id, environment_id, name, release_number, last_calls in rows:
+    for integration_id, environment_id, name, features, release_number, last_calls in rows:
         for contract, (call_count, failed_count) in last_calls.items():
             latest = by_place[integration_id, environment_id, contract]
             latest.calls[name] += call_count
             latest.failed[name] += failed_count
+            if LAST_REPORT in features:
+                latest.ended.add(name)
             if failed_count and release_number:
                 latest.failing_releases.add(release_number)
     return by_place
