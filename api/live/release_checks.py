@@ -101,7 +101,7 @@ class CanRelease(Endpoint):
         checks = release_checks.check_plan(
             plan, is_strict=params["strict"] == "true", requires_results=params["require_results"] == "true"
         )
-        warnings = release_checks.list_release_warnings(revision, target_environment)
+        warnings = release_checks.list_release_warnings(plan)
         warnings += [str(note) for note in list_notes(plan) if note.is_warning and str(note) not in warnings]
         return ReleaseChecks(
             can_release=release_checks.is_possible(checks),

@@ -213,6 +213,10 @@ def _render_release_page(
     plan, later, gradually = make_plans([(state, step) for step in steps])
     is_served = plan.before.revision == revision
     checks = [] if is_served else release_checks.check_plan(plan, is_strict=True)
+    warnings = release_checks.describe_earlier_failures(plan)
+    for name in list_missing_urls(revision, environment):
+        if name not in plan.lost_urls:
+            warnings.append(describe_missing_url(name, environment))
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
         "source": candidate.source,
@@ -227,11 +231,7 @@ def _render_release_page(
         "rollout_fields": [
             (name, *texts, typed.get(name, getattr(RolloutOptions(), name))) for name, *texts in ROLLOUT_FIELDS
         ],
-        "warnings": [
-            describe_missing_url(name, environment)
-            for name in list_missing_urls(revision, environment)
-            if name not in plan.lost_urls
-        ],
+        "warnings": warnings,
         "checks": [check for check in checks if check.state != "not_checked"],
         "unchecked": [check for check in checks if check.state == "not_checked"],
         **_build_diff_context(compare_plan(plan)),

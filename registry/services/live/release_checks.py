@@ -119,9 +119,24 @@ def check_retirement(integration: Integration) -> list[Check]:
     ]
 
 
-def list_release_warnings(revision: Revision, environment: Environment) -> list[str]:
+def list_release_warnings(plan: Plan) -> list[str]:
     """Return what to know before a release, although it fails no check."""
-    return [notes.describe_missing_url(name, environment) for name in list_missing_urls(revision, environment)]
+    assert plan.revision is not None
+    names = list_missing_urls(plan.revision, plan.environment)
+    return describe_earlier_failures(plan) + [notes.describe_missing_url(name, plan.environment) for name in names]
+
+
+def describe_earlier_failures(plan: Plan) -> list[str]:
+    """Say which calls fail in the previous environment, if the version is live there."""
+    source, revision = plan.state.get_source(plan.environment), plan.revision
+    if source is None or revision is None or source.revision != revision:
+        return []
+    return [
+        f"Calls of {reading.contract} fail in {source.environment.name}, where {revision.version} is live: "
+        f"{reading.sentence}."
+        for reading in Health.load(plan.state.integration, source.environment).readings
+        if reading.is_broken or reading.exceeds(_get_allowed_percent(revision))
+    ]
 
 
 def list_retirement_warnings(integration: Integration) -> list[str]:
@@ -208,8 +223,7 @@ def _check_observed_errors(health: Health, revision: Revision, environment: Envi
     readings = [reading for reading in health.readings if reading.calls or reading.doubt or reading.source != SDK]
     if not readings:
         return []
-    stated_percent = revision.record.sla.error_rate_percent
-    allowed_percent = DEFAULT_ERROR_PERCENT if stated_percent is None else float(stated_percent)
+    allowed_percent = _get_allowed_percent(revision)
     for reading in readings:
         if reading.exceeds(allowed_percent):
             fix = f"Wait until at most {allowed_percent:g} % fail."
@@ -230,6 +244,11 @@ def _check_observed_errors(health: Health, revision: Revision, environment: Envi
     if any(100 * reading.share > allowed_percent for reading in readings):
         return [Check("observed_errors", "not_checked", f"{text} These are too few to judge.")]
     return [Check("observed_errors", "passed", text)]
+
+
+def _get_allowed_percent(revision: Revision) -> float:
+    stated_percent = revision.record.sla.error_rate_percent
+    return DEFAULT_ERROR_PERCENT if stated_percent is None else float(stated_percent)
 
 
 def _describe_reading(reading: Reading, environment: Environment) -> str:

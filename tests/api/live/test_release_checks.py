@@ -10,8 +10,11 @@ from integration_registry.__main__ import main
 from registry.models import Integration, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
+from registry.services.catalog import entries
 from tests.api.conftest import ClientFactory
+from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
+from tests.reporting import SLUG, report_minutes
 
 DETAIL = "/api/v1/integrations/orders-to-payments"
 RunCommand = Callable[..., tuple[int, str, str]]
@@ -60,6 +63,19 @@ def test_the_number_of_queries_is_fixed(approved: Integration, client_for: Clien
         assert client.get(f"{DETAIL}/can-release?environment=production").status_code == 200
     with QueryLimit(12):
         assert client.get(f"{DETAIL}/can-retire").json()["can_retire"] is True
+
+
+@pytest.mark.parametrize("failures", [0, 26])
+def test_failing_calls_in_the_previous_environment_give_a_warning(approved, catalog, ada, zoe, ask, failures):
+    entries.save_environment(slug="later", name="Later", promoted_from=catalog.environments["staging"], by=ada)
+    report_minutes((26, failures, "closed"), environment="staging")
+    warning = "Calls of payments-api fail in Staging, where 1.0 is live: 26 of 26 calls failed"
+
+    code, output, errors = ask("can-release", SLUG, "--to", "later", "--strict")
+    page = text(sign_in(zoe).get(f"/integrations/{SLUG}/live/release/?environment=later"))
+
+    assert code == 0
+    assert (warning in output + errors, warning in page) == (bool(failures), bool(failures))
 
 
 def test_command_exit_code_reflects_the_check_result(approved: Integration, ann: Person, ask: RunCommand) -> None:
