@@ -13,7 +13,7 @@ from django.utils import timezone
 from sdk_contract.provider import Provider, Reply
 
 from registry.dead_letters.connecting import depths, topic_settings
-from registry.models import Integration, Person, to_version
+from registry.models import Integration, ObservedTopic, Person, to_version
 from registry.services import promql
 from registry.services.accounts import tokens
 from registry.services.live import overrides
@@ -71,6 +71,22 @@ def find_gaps(environment):
     promises = list_promises(environment)
     assert all(promise.source and promise.observed_at for promise in promises if promise.state == "holds")
     return {promise.kind: promise.state for promise in reversed(promises) if promise.state != "holds"}
+
+
+def test_a_topic_that_was_not_found_as_a_queue_is_not_blamed_on_its_broker(signed, production, ann):
+    [topic] = signed.record.topics
+    broker = letters.create_broker(production, slug="streams")
+    reason = "There is no such queue. It may be an exchange or a subject, which isn't looked up."
+    ObservedTopic.objects.create(broker=broker, name=topic.name, problem=reason, read_at=timezone.now())
+    [promise] = [promise for promise in list_promises(production) if promise.kind == "topic"]
+    assert (promise.state, promise.evidence, promise.is_problem) == ("not_known", reason, True)
+
+    letters.create_source(signed.integration, broker, topic=topic.name, topic_kind="exchange", place=topic.dead_letter)
+    [promise] = [promise for promise in list_promises(production) if promise.kind == "topic"]
+    assert (promise.state, promise.is_problem) == ("not_known", False)
+    page = browsing.text(browsing.sign_in(ann).get(f"/integrations/{SLUG}/?environment=production"))
+    assert "It is an exchange, which the registry doesn't look up" in page
+    assert "can't be read" not in page and "Connect its broker" not in page
 
 
 @pytest.mark.faults

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from functools import partial
 
+from registry.dead_letters.connecting import places
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
@@ -44,8 +45,11 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
     )
     if report is None or report.read_at < now - MAX_TOPIC_AGE:
         return read(State.NOT_KNOWN, "The broker hasn't been asked lately")
+    if report.exists is None and _is_exchange(topic, evidence):
+        # Nobody can close this gap, so it is no problem. The row of the source's queue says if the broker is down.
+        return read(State.NOT_KNOWN, "It is an exchange, which the registry doesn't look up")
     if report.exists is None:
-        return read(State.NOT_KNOWN, "The broker can't be read", title=f"The state of {topic.name} isn't known")
+        return read(State.NOT_KNOWN, report.problem, title=f"The state of {topic.name} isn't known")
     actual, queue = to_broker_topic(report), differences.BrokerTopic(exists=True)
     # Further consumer groups may belong to other records, and the queue has a row of its own.
     if difference := next(differences.compare_topic(topic, actual, queue, actual.consumer_groups or ()), None):
@@ -57,6 +61,12 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
     if unreported := differences.list_unreported(topic, actual, queue):
         return read(State.NOT_KNOWN, f"It exists, but the broker doesn't report its {join_words(unreported)}")
     return read(State.HOLDS, "")
+
+
+def _is_exchange(topic: Topic, evidence: Evidence) -> bool:
+    """A design doesn't say so, but a source that sends there does. Its topic may end with a routing key."""
+    sources = [source for source in evidence.sources if source.topic_kind == places.EXCHANGE]
+    return any((source.broker.slug, source.topic.partition(":")[0]) == (topic.broker, topic.name) for source in sources)
 
 
 def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
