@@ -15,6 +15,7 @@ from registry.document.changes.alignment import Budget
 from registry.document.changes.html import LineBudget, wrap_in
 from registry.document.text import visible_text
 from registry.models import DeadLetter, PayloadEdit
+from registry.models.dead_letters.letters import GENERATED_ID
 from registry.support.errors import Conflict
 
 SIGNS = {"added": "+", "removed": "−", "moved": "⇅", "renamed": "→", "reformatted": "≈"}
@@ -68,7 +69,7 @@ def describe_edits(
             edit,
             build_rows(diffs[edit.pk], budget) if edit.pk in diffs else None,
             is_newest=not index,
-            is_new_event=edit.wire_id != wire_id,
+            is_new_event=edit.wire_id != wire_id and edit.wire_id.startswith(GENERATED_ID),
             reason=hidden.redact(edit.reason),
             schema_problem=hidden.redact(edit.schema_problem or ""),
         )

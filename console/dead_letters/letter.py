@@ -226,6 +226,7 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
             (attempt, letter_history.describe_outcome(attempt))
             for attempt in shorten(attempts.order_by("-claimed_at", "-number"), MAX_MOVES, "attempts")
         ],
+        "is_sent": dead_letter.state in (State.PUBLISHED, State.UNCERTAIN, State.RESOLVED, State.PRESUMED_RESOLVED),
         "lineage": _list_lineage(dead_letter),
         "may_keep": lambda: permissions.may_manage_sources(by, dead_letter.source.owner),
         "may_redrive": permissions.may_redrive(by),

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any
 
+from django.db.models import Exists, OuterRef
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 from django.views.decorators.cache import never_cache
@@ -18,9 +19,11 @@ from console.forms.form_pages import FormData
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.dead_letters import edits
 from registry.dead_letters.content.excerpts import load_excerpts
 from registry.dead_letters.redrives import jobs, results, waves
 from registry.models import (
+    PayloadEdit,
     Person,
     RedriveItem,
     RedriveJob,
@@ -105,10 +108,13 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     items = RedriveItem.objects.filter(job=job).select_related("letter", "edit__by")
     items = items.defer("letter__facts", "edit__body", "edit__headers").annotate(result=results.build_expression())
     edited = items.filter(edit__isnull=False)
+    unsent_states = (ItemState.SKIPPED, ItemState.CANCELLED, ItemState.REFUSED)
+    edited_ids = edits.count_ids(edited.exclude(state__in=unsent_states).values("edit"))
     if show == EDITED:
         items = edited
     elif show:
         items = items.filter(jobs.PROGRESS_FILTERS[show])
+    items = items.annotate(has_new_id=Exists(PayloadEdit.objects.filter(edits.HAS_NEW_ID, pk=OuterRef("edit"))))
     is_over = job.state in jobs.ENDED
     page = paginate(items, order="position", cursor=read_cursor(request.GET), size=ITEMS_PER_PAGE)
     awaits_approval = job.state == RedriveJob.State.AWAITING_APPROVAL
@@ -150,7 +156,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "show": show,
         "filter_label": labels.get(show, ""),
         "summary": redrive_summary.build(job, may_read=may_read) if awaits_approval and not show else None,
-        "has_edited": awaits_approval and edited.exists(),
+        "edited_ids": edited_ids,
         "page": page,
         "rows": [(item, *redrive_progress.describe_item(item)) for item in page.rows],
     }

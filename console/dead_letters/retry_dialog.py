@@ -185,7 +185,7 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "key": typed["idempotency_key"] or uuid4().hex,
         "max_rate": jobs.get_max_rate(ready_plans),
         "approvers": lambda: shorten(jobs.select_approvers(RedriveJob(requested_by=by)), MAX_NAMES, "approvers"),
-        "edits": _list_edits(targeted_letters, ready_plans),
+        **_describe_edits(targeted_letters, ready_plans),
         "problems": {problem.path: problem for problem in problems},
         "other_problems": [problem for problem in problems if problem.path not in FORM_FIELDS],
     }
@@ -336,8 +336,14 @@ def _count_left_out(selection: QuerySet[DeadLetter], filters: LetterFilters) -> 
     return left_out.order_by()[: MAX_LETTERS + 1].count()
 
 
-def _list_edits(targeted_letters: QuerySet[Any], plans: list[Plan]) -> list[Any]:
-    """Return the newest edits of the first messages that would be sent."""
+def _describe_edits(targeted_letters: QuerySet[Any], plans: list[Plan]) -> dict[str, Any]:
+    """List the newest edits of the first messages that would be sent, and count the IDs of all."""
     topics = [plan.topic for plan in plans if plan.edited]
+    if not topics:
+        return {"edits": []}
     sendable = targeted_letters.filter(target__in=topics)
-    return shorten(edits.select_newest(sendable.values("pk")), MAX_NAMES, "edits") if topics else []
+    newest_edits = edits.select_newest(sendable.values("pk"))
+    return {
+        "edits": shorten(newest_edits.annotate(has_new_id=edits.HAS_NEW_ID), MAX_NAMES, "edits"),
+        "edited_ids": edits.count_ids(newest_edits.values("pk")),
+    }

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from django.db import transaction
-from django.db.models import QuerySet
+from django.db.models import Count, F, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
@@ -25,6 +25,7 @@ from registry.dead_letters.edits.validation import HeaderField
 from registry.design.attached_files import compute_digest
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
+from registry.models.dead_letters.letters import GENERATED_ID
 from registry.services import locks
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 from registry.support.errors import Conflict, Invalid
@@ -32,6 +33,8 @@ from registry.support.errors import Conflict, Invalid
 ORIGINAL = 0
 """The base of an edit that starts from the original message."""
 State = DeadLetter.State
+# A hidden ID is stored as a digest, so a difference alone doesn't show that an edit's ID is new.
+HAS_NEW_ID = Q(wire_id__startswith=GENERATED_ID) & ~Q(wire_id=F("letter__wire_id"))
 
 
 class EditedMeanwhile(Conflict):
@@ -203,6 +206,12 @@ def select_newest(letters: Iterable[Any]) -> QuerySet[PayloadEdit]:
     """Return the newest edit of each message, which would be sent, without content. Accepts messages or their keys."""
     edits = PayloadEdit.objects.filter(letter__in=letters).order_by("letter_id", "-pk").distinct("letter_id")
     return edits.select_related("by").defer("body", "headers")
+
+
+def count_ids(edit_keys: QuerySet[Any, Any]) -> dict[str, int]:
+    """Count the edits that are sent with an `old` ID, and those with a `new` one."""
+    payload_edits = PayloadEdit.objects.filter(pk__in=edit_keys)
+    return payload_edits.aggregate(old=Count("pk", filter=~HAS_NEW_ID), new=Count("pk", filter=HAS_NEW_ID))
 
 
 def _get_newest(letter: DeadLetter) -> PayloadEdit | None:

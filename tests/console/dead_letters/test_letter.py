@@ -53,7 +53,7 @@ def test_edit_shows_author_time_reason_and_changes(letter: DeadLetter, oncall: P
     with QueryLimit(20):
         response = client.get(reverse("letter", args=[letter.pk]))
     page_text = text(response)
-    assert "Edited 1 Otto Oncall just now , compared with the original message Used when sent" in page_text
+    assert "Edited 1 Otto Oncall just now , compared with the original message What a redrive sends" in page_text
     for change in ("Changed: Header tenant blue → green", "Added: Header new 1", "Removed: Header gone x"):
         assert change in page_text
     assert "<del> &quot;total&quot;: <b>&quot;83,96&quot;</b>" in " ".join(response.content.decode().split())

@@ -38,7 +38,8 @@ def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey,
 
 def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey, lead):
     dialog = open_dialog(lead, source)
-    assert f"3 to {TOPIC} billing gets 1 message again payment-workers gets 3 messages again" in text(dialog)
+    billing = "billing gets 1 message again, in addition to the messages that failed there"
+    assert f"3 to {TOPIC} {billing} payment-workers gets 3 messages again 1 message may not" in text(dialog)
     assert "There is no stream refunds" in text(dialog) and "Sent at once" in text(dialog)
     assert b'value="send"' in dialog.content and "can't be redriven yet" not in text(dialog)
     assert not source.destinations.exists()
