@@ -17,7 +17,7 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design import merge
-from registry.models import Integration, Revision, ShelvedDraft
+from registry.models import DraftAside, Integration, Revision
 from registry.services.authoring import putting_aside, taking_up
 from registry.support.errors import Conflict
 
@@ -128,8 +128,8 @@ def _find_writable(request: PageRequest, slug: str) -> Integration:
     return integration
 
 
-def _find_draft_aside(integration: Integration, key: int) -> ShelvedDraft | None:
-    drafts_aside = ShelvedDraft.objects.filter(pk=key, revision__integration=integration)
+def _find_draft_aside(integration: Integration, key: int) -> DraftAside | None:
+    drafts_aside = DraftAside.objects.filter(pk=key, revision__integration=integration)
     return drafts_aside.select_related("revision__based_on").first()
 
 

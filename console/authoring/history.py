@@ -19,7 +19,7 @@ from registry.access import permissions
 from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
-from registry.models import Environment, Integration, Revision, ShelvedDraft, Version
+from registry.models import DraftAside, Environment, Integration, Revision, Version
 from registry.services.authoring import revisions
 from registry.services.signers import list_awaited_signers
 from registry.support.errors import DomainError, Invalid, Stale
@@ -51,8 +51,8 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
         **({} if before else _describe_open_version(integration)),
     }
     if not before:
-        drafts_aside = ShelvedDraft.objects.filter(revision__integration=integration).defer("revision__document")
-        context["drafts_aside"] = drafts_aside.select_related("revision__created_by", "shelved_by")
+        drafts_aside = DraftAside.objects.filter(revision__integration=integration).defer("revision__document")
+        context["drafts_aside"] = drafts_aside.select_related("revision__created_by", "put_aside_by")
     context["may_restore"] = context["may_edit"] and not _is_frozen(integration)
     return render(request, "console/authoring/history.html", context)
 

@@ -7,7 +7,7 @@ from .audit import ChainCheckpoint, ChainHead, Event
 from .authoring.attachments import AttachedFile
 from .authoring.descriptions import Description, FollowedSource, ReferenceEntry
 from .authoring.draft_edits import DraftEdit
-from .authoring.drafts_aside import ShelvedDescription, ShelvedDraft
+from .authoring.drafts_aside import DescriptionAside, DraftAside
 from .authoring.house_rules import HouseRule
 from .authoring.index import IndexedContract, IndexedEvent, IndexedFinding, IndexedParty, IndexedSystem, IndexedTopic
 from .authoring.integrations import ME, NOBODY, Integration

@@ -7,8 +7,8 @@ from ..accounts.people import Person
 from .revisions import Revision
 
 
-class ShelvedDraft(models.Model):
-    """A draft that is put aside. The class and its columns keep the names of the released table.
+class DraftAside(models.Model):
+    """A draft that is put aside.
 
     Its version has the state `discarded`, which released programs know. It returns as a new version.
     """
@@ -16,17 +16,18 @@ class ShelvedDraft(models.Model):
     revision = models.OneToOneField(Revision, on_delete=models.PROTECT, related_name="+")
     editor_ids = ArrayField(models.BigIntegerField())
     """Replaces the draft's `Contribution` rows, which would keep its editors from approving the other change."""
-    shelved_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
-    shelved_at = models.DateTimeField()
+    put_aside_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+", db_column="shelved_by_id")
+    put_aside_at = models.DateTimeField(db_column="shelved_at")
 
     class Meta:
+        db_table = "registry_shelveddraft"
         ordering = ("id",)
 
 
-class ShelvedDescription(models.Model):
+class DescriptionAside(models.Model):
     """An API description of such a draft. As a `Description`, later versions would inherit it."""
 
-    draft = models.ForeignKey(ShelvedDraft, on_delete=models.CASCADE, related_name="descriptions")
+    draft = models.ForeignKey(DraftAside, on_delete=models.CASCADE, related_name="descriptions")
     name = models.CharField(max_length=100)
     is_removed = models.BooleanField()
     sha256 = models.CharField(max_length=64)
@@ -34,3 +35,6 @@ class ShelvedDescription(models.Model):
     saved_at = models.DateTimeField()
     other_columns = models.JSONField()
     entries = models.JSONField()
+
+    class Meta:
+        db_table = "registry_shelveddescription"

@@ -7,24 +7,24 @@ from django.db.models import Model
 
 from registry.access import withholding
 from registry.design.merge import Conflict, Side
-from registry.models import Description, ReferenceEntry, Revision, ShelvedDescription, ShelvedDraft
+from registry.models import Description, DescriptionAside, DraftAside, ReferenceEntry, Revision
 from registry.services.authoring import descriptions
 
 _OWN_COLUMNS = ("name", "is_removed", "sha256", "content", "saved_at")
 _KEYS = ("id", "revision_id", "description_id")
 
 
-def store(draft_aside: ShelvedDraft) -> None:
+def store(draft_aside: DraftAside) -> None:
     with withholding.read_originals(are_shown=False):
         for description in Description.objects.filter(revision=draft_aside.revision):
             columns = _read_columns(description)
             own_columns = {name: columns.pop(name) for name in _OWN_COLUMNS}
             entries = [_read_columns(entry) for entry in description.entries.order_by("pk")]
-            ShelvedDescription.objects.create(draft=draft_aside, other_columns=columns, entries=entries, **own_columns)
+            DescriptionAside.objects.create(draft=draft_aside, other_columns=columns, entries=entries, **own_columns)
 
 
 def merge(
-    draft_aside: ShelvedDraft, newest: Revision, sides: Mapping[str, Side]
+    draft_aside: DraftAside, newest: Revision, sides: Mapping[str, Side]
 ) -> tuple[dict[int, str], list[Conflict]]:
     """Return the names of the descriptions that come back, by their keys, and those that both versions changed."""
     assert draft_aside.revision.based_on is not None
@@ -47,7 +47,7 @@ def merge(
 def bring_back(keys: list[int], draft: Revision) -> None:
     # A masked file wouldn't match its hash. Nobody can sign a file with withheld text.
     with withholding.read_originals(are_shown=False):
-        for row in ShelvedDescription.objects.filter(pk__in=keys):
+        for row in DescriptionAside.objects.filter(pk__in=keys):
             own_columns = {name: getattr(row, name) for name in _OWN_COLUMNS}
             description = Description.objects.create(revision=draft, **own_columns, **row.other_columns)
             entries = [ReferenceEntry(description=description, **columns) for columns in row.entries]

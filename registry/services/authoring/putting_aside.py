@@ -4,7 +4,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Integration, Person, Revision, ShelvedDraft
+from registry.models import DraftAside, Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import corrections, descriptions_aside, revisions
 from registry.services.notifications import draft_notices
@@ -14,7 +14,7 @@ MAX_DRAFTS_ASIDE = 20
 
 
 @transaction.atomic
-def put_aside(draft: Revision, *, by: Person, makes_room: bool = False) -> ShelvedDraft:
+def put_aside(draft: Revision, *, by: Person, makes_room: bool = False) -> DraftAside:
     """Make the version in force the newest again. With `makes_room`, the caller opens the next version at once."""
     permissions.require_writer(by, draft.integration)
     if locks.lock_integration(draft.integration_id).current_id != draft.pk:
@@ -23,13 +23,13 @@ def put_aside(draft: Revision, *, by: Person, makes_room: bool = False) -> Shelv
     revisions.require_open(integration, draft)
     if integration.in_force is None:
         raise Conflict("This draft is the only version.", "Make your change in it.")
-    if ShelvedDraft.objects.filter(revision__integration=integration).count() >= MAX_DRAFTS_ASIDE:
+    if DraftAside.objects.filter(revision__integration=integration).count() >= MAX_DRAFTS_ASIDE:
         raise Conflict("There are too many drafts put aside.", "Discard one of them under Changes.")
     if not makes_room:
         draft_notices.notify_can_return(integration)
     editor_ids = list(draft.contributions.values_list("person", flat=True))
-    draft_aside = ShelvedDraft.objects.create(
-        revision=draft, editor_ids=editor_ids, shelved_by=by, shelved_at=timezone.now()
+    draft_aside = DraftAside.objects.create(
+        revision=draft, editor_ids=editor_ids, put_aside_by=by, put_aside_at=timezone.now()
     )
     draft.contributions.all().delete()
     descriptions_aside.store(draft_aside)
@@ -39,7 +39,7 @@ def put_aside(draft: Revision, *, by: Person, makes_room: bool = False) -> Shelv
 
 
 @transaction.atomic
-def discard(draft_aside: ShelvedDraft, *, by: Person) -> None:
+def discard(draft_aside: DraftAside, *, by: Person) -> None:
     """Give up a draft that was put aside. Its text stays, as a discarded version."""
     integration, draft_aside = lock(draft_aside, by=by)
     draft = draft_aside.revision
@@ -50,11 +50,11 @@ def discard(draft_aside: ShelvedDraft, *, by: Person) -> None:
     corrections.record_draft_end(integration, draft, "revision.discarded", by=by)
 
 
-def lock(draft_aside: ShelvedDraft, *, by: Person) -> tuple[Integration, ShelvedDraft]:
+def lock(draft_aside: DraftAside, *, by: Person) -> tuple[Integration, DraftAside]:
     """Read the draft again under the lock, because a colleague may have taken it up or discarded it meanwhile."""
     permissions.require_writer(by, draft_aside.revision.integration)
     integration = locks.lock_integration(draft_aside.revision.integration_id)
-    stored = ShelvedDraft.objects.filter(pk=draft_aside.pk).select_related("revision").first()
+    stored = DraftAside.objects.filter(pk=draft_aside.pk).select_related("revision").first()
     if stored is None:
         raise Conflict("This draft is no longer put aside.", "See what happened under Changes.")
     return integration, stored

@@ -18,7 +18,7 @@ from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
 from registry.design.writing.identities import Identities
 from registry.design.writing.old_defaults import follow_defaults
-from registry.models import Contribution, DraftEdit, Event, Integration, Person, Review, Revision, ShelvedDraft, Version
+from registry.models import Contribution, DraftAside, DraftEdit, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
 from registry.services.audit import events
@@ -250,9 +250,9 @@ def note_contribution(revision: Revision, *, by: Person, at: datetime) -> None:
 
 def copy_editors_from_aside(source: Revision, draft: Revision) -> None:
     """If `source` is put aside, make its editors count as editors of `draft`, which gets its text."""
-    for draft_aside in ShelvedDraft.objects.filter(revision=source):
+    for draft_aside in DraftAside.objects.filter(revision=source):
         rows = [
-            Contribution(revision=draft, person_id=key, first_at=draft_aside.shelved_at)
+            Contribution(revision=draft, person_id=key, first_at=draft_aside.put_aside_at)
             for key in draft_aside.editor_ids
         ]
         Contribution.objects.bulk_create(rows, ignore_conflicts=True)

@@ -15,13 +15,13 @@ from registry.design.record import DesignRecord, documents
 from registry.design.withheld_text import MARKER
 from registry.design.writing.old_defaults import follow_defaults
 from registry.models import (
+    DraftAside,
     Environment,
     Integration,
     PendingComment,
     Person,
     Review,
     Revision,
-    ShelvedDraft,
     Thread,
     Visit,
 )
@@ -45,7 +45,7 @@ class MergedDraft:
 
 
 @transaction.atomic
-def take_up(draft_aside: ShelvedDraft, *, by: Person, seen_version: str, sides: Mapping[str, merge.Side]) -> Revision:
+def take_up(draft_aside: DraftAside, *, by: Person, seen_version: str, sides: Mapping[str, merge.Side]) -> Revision:
     """Open the next version with the draft's changes, comments and editors. `sides` decides each conflict."""
     integration, draft_aside = putting_aside.lock(draft_aside, by=by)
     if obstacle := find_obstacle(integration):
@@ -100,7 +100,7 @@ def find_obstacle(integration: Integration) -> Conflict | None:
     return None
 
 
-def merge_draft(draft_aside: ShelvedDraft, newest: Revision, sides: Mapping[str, merge.Side]) -> MergedDraft:
+def merge_draft(draft_aside: DraftAside, newest: Revision, sides: Mapping[str, merge.Side]) -> MergedDraft:
     """Apply the draft's changes to the approved version. A conflict without a side keeps the signed value."""
     base = draft_aside.revision.based_on
     assert base is not None

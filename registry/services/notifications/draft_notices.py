@@ -4,13 +4,13 @@ from collections.abc import Iterable
 
 from django.utils import timezone
 
-from registry.models import Integration, Notice, Person, Revision, ShelvedDraft
+from registry.models import DraftAside, Integration, Notice, Person, Revision
 from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 
-def notify_put_aside(draft_aside: ShelvedDraft) -> None:
-    draft, by = draft_aside.revision, draft_aside.shelved_by
+def notify_put_aside(draft_aside: DraftAside) -> None:
+    draft, by = draft_aside.revision, draft_aside.put_aside_by
     notify(
         _load_editors(draft, draft_aside.editor_ids) - {by},
         "draft.put_aside",
@@ -24,7 +24,7 @@ def notify_can_return(integration: Integration) -> None:
     """Tell the editors of drafts that were put aside that they can continue. Call this when the open version ends."""
     if integration.state == Integration.State.RETIRED:
         return
-    drafts_aside = ShelvedDraft.objects.filter(revision__integration=integration)
+    drafts_aside = DraftAside.objects.filter(revision__integration=integration)
     for draft_aside in drafts_aside.select_related("revision__integration").defer("revision__document"):
         close(draft_aside)
         notify(
@@ -46,7 +46,7 @@ def notify_discarded(draft: Revision, *, by: Person) -> None:
     )
 
 
-def close(draft_aside: ShelvedDraft) -> None:
+def close(draft_aside: DraftAside) -> None:
     """Mark the notices that this draft can return as read."""
     people = [draft_aside.revision.created_by_id, *draft_aside.editor_ids]
     notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(draft_aside))
@@ -57,5 +57,5 @@ def _load_editors(draft: Revision, editor_ids: Iterable[int]) -> set[Person]:
     return set(Person.objects.filter(pk__in=[draft.created_by_id, *editor_ids]))
 
 
-def _build_url(draft_aside: ShelvedDraft) -> str:
+def _build_url(draft_aside: DraftAside) -> str:
     return build_path("take-up", draft_aside.revision.integration.slug, draft_aside.pk)

@@ -28,7 +28,7 @@ LABELS: dict[type[Model], str] = {
     models.SignOff: "Signatures",
     models.DraftEdit: "History of drafts",
     models.Description: "API descriptions",
-    models.ShelvedDescription: "API descriptions of drafts that are put aside",
+    models.DescriptionAside: "API descriptions of drafts that are put aside",
     models.Notice: "Notifications",
     models.OutboxMessage: "E-mails",
     models.Delivery: "Webhook deliveries",

@@ -12,6 +12,7 @@ from django.test import Client
 from registry.access import permissions
 from registry.models import (
     Description,
+    DraftAside,
     Environment,
     Integration,
     Notice,
@@ -20,7 +21,6 @@ from registry.models import (
     ReferenceEntry,
     Review,
     Revision,
-    ShelvedDraft,
     Team,
     to_version,
 )
@@ -105,7 +105,7 @@ def change_urgently(edits: dict[str, Any], ann: Person, sign: Any) -> None:
 
 
 def find_page() -> str:
-    return f"{BASE}put-aside/{ShelvedDraft.objects.earliest('pk').pk}/"
+    return f"{BASE}put-aside/{DraftAside.objects.earliest('pk').pk}/"
 
 
 def take_up(by: Person, side: str = "theirs") -> str:
@@ -268,7 +268,7 @@ def test_the_form_puts_aside_only_the_draft_that_it_named_and_only_if_it_succeed
     revisions.save(draft, apply_edits(draft.document, {"overview.project": "Kiosks"}), by=bea, if_match=draft.etag)
     assert "is signed and in review" in text(client.post(CHANGE, posted, follow=True))
     assert "has this change already" in text(client.post(CHANGE, posted, follow=True))
-    assert ShelvedDraft.objects.get().revision.record.overview.project == "Kiosks"
+    assert DraftAside.objects.get().revision.record.overview.project == "Kiosks"
 
 
 @pytest.mark.slow
@@ -277,7 +277,7 @@ def test_editors_are_told_when_someone_else_discards(ann, bea):
     corrections.discard_draft(write_draft({"sla.rto": "PT3H"}, bea), by=ann)
     assert sign_in(ann).post(f"{find_page()}discard/", {}).status_code == 302
     assert list_notices(bea) == ["draft.discarded", "draft.can_return", "draft.discarded"]
-    assert (ShelvedDraft.objects.count(), list_notices(ann)) == (0, [])
+    assert (DraftAside.objects.count(), list_notices(ann)) == (0, [])
 
 
 @pytest.mark.slow

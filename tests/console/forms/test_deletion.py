@@ -36,7 +36,7 @@ STAYING = {
     "only approved versions have it": "Integration.in_force Revision.based_on Release.revision Rollout.revision "
     "ScheduledRelease.revision LivePeriod.revision "
     "ReleasedVersion.revision LivePeriod.integration ReleasedVersion.integration",
-    "only exists beside an approved version": "ShelvedDraft.revision",
+    "only exists beside an approved version": "DraftAside.revision",
     "its releases block": "LivePeriod.environment ReleasedVersion.environment",
     "only the reference is cleared": "IndexedParty.system Integration.current FailedTest.passed_in",
 }
