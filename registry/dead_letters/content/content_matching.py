@@ -73,6 +73,8 @@ class ContentMatcher:
 
     def _matches_fields(self, node: Any, path: tuple[str, ...]) -> bool:
         if isinstance(node, dict):
+            if any(self.text in name.casefold() for name in node):
+                return True
             return any(self._matches_fields(member, (*path, name.casefold())) for name, member in node.items())
         if isinstance(node, list):
             return any(self._matches_fields(element, path) for element in node)
