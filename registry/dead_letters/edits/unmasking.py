@@ -7,16 +7,25 @@ from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.support import exact_json
 
 MAX_LOST = 20
+DOT = HIDDEN[0]
 Steps = tuple[str | int, ...]
 _NOTHING = object()
 
 
+def has_stray_dots(new: str, old: Any, *, is_hidden: bool) -> bool:
+    """Whether an edited text has what remains of a mask, which a consumer would get in place of the value."""
+    if is_hidden:
+        return DOT in new
+    return DOT * 2 in new and DOT * 2 not in str(old)
+
+
 class Unmasker:
-    """The edited body with its hidden values, and the places of masks whose value can't be determined."""
+    """The edited body with its hidden values, and the places of masks that were lost or altered."""
 
     def __init__(self, new: Any, old: Any, mask: Mask) -> None:
         self.mask = mask
         self.lost_paths: list[str] = []
+        self.altered_paths: list[str] = []
         self.value = self._unmask(new, old, ())
 
     def _unmask(self, new: Any, old: Any, steps: Steps) -> Any:
@@ -24,8 +33,13 @@ class Unmasker:
             return self._restore_hidden(old, steps)
         if isinstance(new, str) and HIDDEN in new and (masking.parse_embedded(new) or masking.parse_embedded(old)):
             return self._unmask_embedded(new, old, steps)
+        if isinstance(new, str) and DOT in new:
+            self._check_dots(new, old, steps)
         if isinstance(new, dict):
             old_members = old if isinstance(old, dict) else {}
+            for name in new:
+                if DOT in name and name not in old_members:
+                    self._check_dots(name, _NOTHING, (*steps, name))
             return {
                 name: self._unmask(member, old_members.get(name, _NOTHING), (*steps, name))
                 for name, member in new.items()
@@ -41,9 +55,16 @@ class Unmasker:
         return exact_json.rewrite(old.encode(), self._unmask(new_fields, old_fields, steps)).decode()
 
     def _restore_hidden(self, old: Any, steps: Steps) -> Any:
-        if old is not _NOTHING and next(self.mask.iter_hidden_paths(old, steps), None) == steps:
+        if self._is_hidden(old, steps):
             return old
         return HIDDEN if old == HIDDEN else self._mark_lost(steps)
+
+    def _is_hidden(self, old: Any, steps: Steps) -> bool:
+        return old is not _NOTHING and next(self.mask.iter_hidden_paths(old, steps), None) == steps
+
+    def _check_dots(self, new: str, old: Any, steps: Steps) -> None:
+        if has_stray_dots(new, old, is_hidden=self._is_hidden(old, steps)) and len(self.altered_paths) < MAX_LOST:
+            self.altered_paths.append(masking.format_path(steps))
 
     def _unmask_list(self, new: list[Any], old: list[Any], steps: Steps) -> list[Any]:
         """Match list items by their displayed content. Match them by position only if no item was added, removed or
@@ -69,7 +90,7 @@ class Unmasker:
             return self._unmask(new, old[own_index], steps)
         if len({_dump(old[index]) for index in matching_indexes}) == 1:
             return self._unmask(new, old[matching_indexes[0]], steps)
-        return self._mark_lost(steps) if _contains_mask(new) else new
+        return self._mark_lost(steps) if DOT * 2 in _dump(new) else new
 
     def _mark_lost(self, steps: Steps) -> str:
         if len(self.lost_paths) < MAX_LOST:
@@ -80,9 +101,3 @@ class Unmasker:
 def _dump(value: Any) -> str:
     """Return a value as comparable text, in which 1, 1.0 and true differ."""
     return exact_json.dump(value, sort_keys=True)
-
-
-def _contains_mask(value: Any) -> bool:
-    if isinstance(value, dict):
-        return any(_contains_mask(member) for member in value.values())
-    return any(_contains_mask(element) for element in value) if isinstance(value, list) else HIDDEN in str(value)

@@ -15,7 +15,7 @@ from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
-from registry.dead_letters.edits.unmasking import Unmasker
+from registry.dead_letters.edits.unmasking import Unmasker, has_stray_dots
 from registry.design.record.findings import InvalidRecord
 from registry.services.validation import Validator, is_storable, normalize_like_browser
 from registry.support import exact_json
@@ -114,17 +114,24 @@ def _clean_json(validator: Validator, before: bytes, old: Any, text: str, mask: 
     except InvalidRecord as error:
         validator.add_error("body", f"is not JSON: {error.problems[0].message}", error.problems[0].fix)
         return text.encode()
-    unmasker = Unmasker(new, old, mask) if mask else None
-    for path in unmasker.lost_paths if unmasker else ():
-        validator.add_error(
-            path, "refers to a value that doesn't exist", "Enter the value, or leave the list unchanged."
-        )
-    new = unmasker.value if unmasker else new
+    if mask:
+        new = _unmask(validator, new, old, mask)
     new_members = new if isinstance(new, dict) else {}
     for name in ENVELOPE if _is_event(old) else ():
         if new_members.get(name) != old.get(name) and not (name == "id" and is_new_event):
             validator.add_error(f"body.{name}", "is locked: it identifies the event", "Leave it unchanged.")
     return exact_json.rewrite(before, new)
+
+
+def _unmask(validator: Validator, new: Any, old: Any, mask: Mask) -> Any:
+    unmasker = Unmasker(new, old, mask)
+    for path in unmasker.lost_paths:
+        fix = "Enter the value, or leave the list unchanged."
+        validator.add_error(path, "refers to a value that doesn't exist", fix)
+    for path in unmasker.altered_paths:
+        fix = "Leave the dots as they were, or write the whole value."
+        validator.add_error(path, "has the dots of a hidden value, but they were changed or moved", fix)
+    return unmasker.value
 
 
 def _restore_line_ends(before: str, text: str) -> str:
@@ -166,7 +173,7 @@ def clean_headers(validator: Validator, before: Headers, submitted: Sequence[tup
             unmatched.remove(same)
         matches.append(same[0] if same else None)
     after = [
-        same or _clean_header(validator, name, value, [old_header for old_header, *_ in unmatched])
+        same or _clean_header(validator, name, value, [old_header for old_header, *_ in unmatched], mask)
         for (name, value), same in zip(submitted, matches, strict=True)
     ]
     for name in sorted({name for (name, _), *_ in unmatched if is_locked(name)} - {new_name for new_name, _ in after}):
@@ -175,14 +182,15 @@ def clean_headers(validator: Validator, before: Headers, submitted: Sequence[tup
 
 
 def _clean_header(
-    validator: Validator, name: str, value: str, unmatched: Sequence[tuple[str, Value]]
+    validator: Validator, name: str, value: str, unmatched: Sequence[tuple[str, Value]], mask: Mask
 ) -> tuple[str, Value]:
     """Return a header that is new, or that replaces one of the headers in `unmatched`."""
     name = validator.clean_line("headers", name, max_length=300)
     old_value = next((old for old_name, old in unmatched if old_name == name), "")
+    old_text = masking.format_header_value(old_value)
     if is_locked(name):
         validator.add_error(f"headers.{name}", "is locked", "Leave it unchanged.")
-    elif HIDDEN in value:
+    elif HIDDEN in value or (mask and has_stray_dots(value, old_text, is_hidden=mask.hides_header(name))):
         validator.add_error(f"headers.{name}", "refers to a value that doesn't exist", "Write the value.")
     elif reason := _explain_read_only_header(name, old_value):
         validator.add_error(f"headers.{name}", reason, "Leave it unchanged, or remove it.")

@@ -162,3 +162,34 @@ def test_a_header_that_cannot_be_typed_is_refused(before: Any, typed: Any, messa
 
 def test_a_header_that_is_no_text_may_be_left_out() -> None:
     assert validate_headers([("raw", b"\xff"), ("tenant", "nl")], [("tenant", "nl")]) == [("tenant", "nl")]
+
+
+@pytest.mark.parametrize("typed", [f"{HIDDEN} Hinterhaus", f"+49 {HIDDEN}", f"{HIDDEN} ", HIDDEN[1:], HIDDEN * 2])
+@pytest.mark.parametrize(
+    "place",
+    [
+        lambda text: {"card": text},
+        lambda text: {"card": "1", "note": text},
+        lambda text: {"items": [{"card": text, "n": 1}, {"n": 2}]},
+        lambda text: {"inner": json.dumps({"card": text}, ensure_ascii=False)},
+    ],
+    ids=["field", "other field", "list", "string"],
+)
+def test_the_dots_of_a_mask_never_reach_a_consumer(place: Any, typed: str) -> None:
+    with pytest.raises(Invalid, match="has the dots of a hidden value, but they were changed or moved"):
+        validate_body(json.dumps(place("4111")).encode(), json.dumps(place(typed)), "card")
+    with pytest.raises(Invalid, match="refers to a value"):
+        validate_headers([("card", "4111")], [("card", typed)], "card")
+
+
+@pytest.mark.parametrize("typed", [{"card": "•"}, {HIDDEN: 1}, {"items": [{"n": 2}, {"card": HIDDEN[1:]}]}])
+def test_dots_that_remain_alone_as_a_name_or_in_a_changed_list_are_refused(typed: Any) -> None:
+    with pytest.raises(Invalid):
+        validate_body(json.dumps({"card": "4111", "items": ITEMS}).encode(), json.dumps(typed), "card")
+
+
+def test_dots_that_the_message_has_itself_can_be_edited() -> None:
+    before = json.dumps({"label": "•••• 4111", "note": "a"}).encode()
+    after = {"label": "•••• 5500", "note": "• a • b"}
+    assert json.loads(validate_body(before, json.dumps(after), "card")) == after
+    assert validate_headers([("label", "•••• 4111")], [("label", "•••• 5500")], "card") == [("label", "•••• 5500")]
