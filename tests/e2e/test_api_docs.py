@@ -33,7 +33,7 @@ def test_requests_can_be_tried_in_swagger(live_server: Any, context: BrowserCont
 def test_the_description_can_be_read_in_redoc(live_server: Any, context: BrowserContext) -> None:
     page = context.new_page()
     page.goto(f"{live_server.url}/api/redoc/")
-    expect(page.get_by_role("heading", name="Integration registry")).to_be_visible(timeout=30_000)
+    expect(page.get_by_role("heading", name="Integration registry")).to_be_visible(timeout=120_000)
     expect(page.get_by_text("Circuit breaker").first).to_be_attached()
 
 

@@ -122,7 +122,7 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
         page.goto(f"{live_server.url}{LIVE}")
         page.get_by_role("link", name="Refresh").click()
         page.get_by_role("link", name="Roll back…").click()
-        expect(page.get_by_text("worst-case time per call")).to_be_visible()
+        expect(page.locator(".change-effect", has_text="Worst-case time per call")).to_be_visible()
         page.get_by_label("Reason").fill("Payments is overloaded")
         page.get_by_role("button", name="Roll back to 1.0").click()
         expect(page.get_by_text("1.0 is live again in Production")).to_be_visible()

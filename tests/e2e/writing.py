@@ -44,7 +44,9 @@ class Author:
             if fold.get_attribute("open") is None:
                 fold.locator("> summary").click(position={"x": 6, "y": 12})
         if not control.count():
-            value.click(position={"x": 2, "y": 8})
+            # A value that wraps doesn't begin at the left edge of its box.
+            indent = value.evaluate("value => value.getClientRects()[0].left - value.getBoundingClientRect().left")
+            value.click(position={"x": indent + 2, "y": 8})
         if not control.is_visible():
             block.locator(".block-add > summary").click()
         return control
