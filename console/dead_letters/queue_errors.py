@@ -46,11 +46,10 @@ def build_bars(source: DeadLetterSource, sample: list[DeadLetter], filters: Lett
     for key in keys:
         group, newest = groups[key], members[key][0]
         example = _choose_example(newest, group)
-        has_class = bool(group.root_class or group.error_class)
         bars.append(
             ErrorBar(
-                label=example if example and not has_class else group.title,
-                example=example if has_class else "",
+                label=group.title,
+                example=example if example != group.title else "",
                 count=len(members[key]),
                 total=len(sample),
                 query=filters.change(group=str(key)).query,

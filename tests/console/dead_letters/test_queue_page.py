@@ -37,10 +37,17 @@ def test_only_what_differs_gets_a_card_and_only_once(queue, newest):
     page = queue.open()
     assert read_texts(page, ".shared-card h3") == ["Error", "schema (header)", "country"]
     assert read_texts(page, ".shared-by-all a") == ["spec=1.0 (6 of 7)", "shop.schema=1 (6 of 7)"]
-    assert "ValueError order 4105 is odd 2" in text(page) and "Causes over time" not in text(page)
+    assert "ValueError For example: order 4105 is odd 2" in text(page) and "Causes over time" not in text(page)
     assert len(select(page, ".shared-trend svg")) == 2
     for count, link in read_cards(page).values():
         assert read_count(queue.open(link)) == count
+
+
+def test_one_error_of_a_cause_without_a_class_is_not_counted_for_all(queue):
+    queue.fail(*({"body": "{}", "x-error": f"order {number} is odd"} for number in (4101, 4103)))
+    assert read_texts(queue.open(), ".shared-errors .shared-value") == [
+        "order … is odd For example: order 4103 is odd 2"
+    ]
 
 
 def test_a_row_has_the_key_the_error_and_named_values(queue, newest):
