@@ -24,7 +24,7 @@ from registry.models.monitoring.health import Health
 from registry.models.monitoring.history import MEASURES, PERIODS
 from registry.services.live.safeguard import VERSION_CHANGING_KINDS
 from registry.support.shortening import shorten
-from registry.telemetry.current import FEW_CALLS, Doubt, Reading
+from registry.telemetry.current import FEW_CALLS, UNCOUNTED_ANSWERS, Doubt, Reading
 
 MAX_MARKS = 50
 
@@ -86,6 +86,7 @@ def build_context(
     return {
         "charts": [replace(chart, **headings.get(name, {})) for name, chart in charts.items()],
         "chart_names": " ".join(charts),
+        "uncounted_answers": UNCOUNTED_ANSWERS if "errors" in charts and not record.has_only_files else "",
         "reading": reading,
         "unmeasured": join_words(CHARTS[name].title.lower() for name in missing),
         "lacks_reports": not {"lag", "letters"}.issuperset(missing),

@@ -22,6 +22,8 @@ FEW_CALLS = 50
 """Fewer calls are counted out instead of given as a percentage."""
 JUST_VANISHED_S = 3_600
 LONG_WAIT_MS = 200
+UNCOUNTED_ANSWERS = "Answers such as 400 and 404 don't count as errors."
+"""Belongs beside each good word on calls: a provider that has lost its route looks like one that works."""
 SDK = "SDK reports"
 
 

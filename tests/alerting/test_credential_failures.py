@@ -84,6 +84,7 @@ def test_only_the_callers_team_hears_of_it_and_of_its_end(report, cora, paul):
     assert broken.title == "Broken: Credentials of Order Service in Production"
     assert "failed for lack of credentials" in broken.text
     assert recovered.title == "Recovered: Credentials of Order Service in Production"
+    assert "Answers such as 400 and 404 don't count as errors." in recovered.text
     assert not list_notices(paul)
 
 

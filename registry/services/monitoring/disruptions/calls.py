@@ -5,9 +5,9 @@ from collections.abc import Collection, Iterator
 from registry.models import DisruptionWatch, Environment, Integration
 from registry.models.monitoring.health import Health, select_health
 from registry.services.monitoring import outages
-from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
+from registry.services.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, Symptom
 from registry.support.page_paths import build_path
-from registry.telemetry.current import Doubt, Reading, is_failing_share
+from registry.telemetry.current import UNCOUNTED_ANSWERS, Doubt, Reading, is_failing_share
 
 
 def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom]:
@@ -78,5 +78,10 @@ def _find_phase(reading: Reading) -> State:
 
 
 KIND = Kind(
-    name="calls", read=read_symptoms, title="Broken", failure_kind="contract.broken", recovery_kind="contract.recovered"
+    name="calls",
+    read=read_symptoms,
+    title="Broken",
+    failure_kind="contract.broken",
+    recovery_kind="contract.recovered",
+    recovery_text=f"Few or no calls have failed for at least {CALM_MINUTES} minutes. {UNCOUNTED_ANSWERS}",
 )

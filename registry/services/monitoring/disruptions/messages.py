@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from registry.models import Person
-from registry.services.monitoring.disruptions.tracking import CALM_MINUTES, TrackedDisruption
+from registry.services.monitoring.disruptions.tracking import TrackedDisruption
 from registry.support.page_paths import build_path
 
 MAX_LINES = 10
@@ -36,9 +36,7 @@ def describe_recovery(disruptions: Sequence[TrackedDisruption], reader: Person) 
     if any(disruption.symptom.remaining_problem for disruption in recovered):
         title = "Better, but above the signed level"
     for disruption in recovered:
-        lines[disruption] = (
-            disruption.symptom.remaining_problem or f"It has worked for at least {CALM_MINUTES} minutes."
-        )
+        lines[disruption] = disruption.symptom.remaining_problem or disruption.kind.recovery_text
     return _build(recovered[0].kind.recovery_kind, title, lines, reader)
 
 

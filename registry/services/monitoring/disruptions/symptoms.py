@@ -7,6 +7,8 @@ from enum import Enum, auto
 
 from registry.models import DisruptionWatch, Environment, Integration
 
+CALM_MINUTES = 15
+
 
 class State(Enum):
     FAILING = auto()
@@ -58,6 +60,7 @@ class Kind:
     failure_kind: str
     recovery_kind: str = ""
     """The kind of the notification and event for a recovery. If empty, recoveries aren't announced."""
+    recovery_text: str = f"It has worked for at least {CALM_MINUTES} minutes."
     records_events: bool = True
     forgotten_after: timedelta = timedelta(days=1)
     """Without a failure for this long, the next one is news even if no recovery was seen."""

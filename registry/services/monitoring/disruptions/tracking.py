@@ -4,9 +4,8 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 from registry.models import Disruption, Person
-from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
+from registry.services.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, Symptom
 
-CALM_MINUTES = 15
 DORMANT_AFTER = timedelta(hours=1)
 JOINS_WITHIN = timedelta(hours=6)
 """For how long new failures join an outage. Limited, so that a contract that stays broken can't hide the next outage.

@@ -12,7 +12,7 @@ from registry.models.monitoring.health import Health
 from registry.services.monitoring.promises.condition import Condition
 from registry.services.monitoring.promises.promise import Kind, Step
 from registry.support.page_paths import build_path
-from registry.telemetry.current import Reading
+from registry.telemetry.current import UNCOUNTED_ANSWERS, Reading
 
 URGENT_SEVERITIES = ("critical", "high")
 
@@ -34,7 +34,7 @@ def judge_calls(reading: Reading, path: str, now: datetime) -> Condition | None:
         if reading.signed_percent is not None:
             detail += f" At most {reading.signed_percent:g} % are signed."
         if reading.is_failing and reading.has_recovered:
-            detail += " The latest calls are better."
+            detail += f" The latest calls are better. {UNCOUNTED_ANSWERS}"
         return condition(Level.ATTENTION, reading.label, title, detail)
     if reading.may_hide_outage(now.timestamp()):
         title = f"It isn't known whether calls of {reading.contract} work"
