@@ -75,7 +75,7 @@ def find_gaps(environment):
 
 def test_a_topic_that_was_not_found_as_a_queue_is_not_blamed_on_its_broker(signed, production, ann):
     [topic] = signed.record.topics
-    broker = letters.create_broker(production, slug="streams")
+    broker = letters.create_broker(production, slug="streams", kind="rabbitmq")
     reason = "There is no such queue. It may be an exchange or a subject, which isn't looked up."
     ObservedTopic.objects.create(broker=broker, name=topic.name, problem=reason, read_at=timezone.now())
     [promise] = [promise for promise in list_promises(production) if promise.kind == "topic"]

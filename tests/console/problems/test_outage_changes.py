@@ -55,7 +55,7 @@ def story(approved, monkeypatch):
 def test_an_outage_names_each_release_since_the_last_one_before_it(story, approved, ann, zoe, sign, events):
     first = story.get_release()
     story.call(120, failing=False)
-    made = []
+    history: list[Release] = []
     for event in events.split():
         if event in ("fail", "work"):
             story.call(30, failing=event == "fail")
@@ -66,16 +66,16 @@ def test_an_outage_names_each_release_since_the_last_one_before_it(story, approv
         elif event == "roll-back":
             releases.roll_back(first, reason="It fails", by=zoe)
         else:
-            releases.publish(made[0].revision, first.environment, reason="Once more", by=zoe)
-        made.append(story.get_release())
+            releases.publish(history[0].revision, first.environment, reason="Once more", by=zoe)
+        history.append(story.get_release())
 
     response = sign_in(zoe).get("/problems/")
 
-    for release in made:
+    for release in history:
         named = f"{release.revision.version} , {release.get_kind_display().lower()} at {release.released_at:%H:%M}"
         assert named in text(response)
     [card] = response.context["cards"]
-    is_new_version_live = made[-1].revision != first.revision
+    is_new_version_live = history[-1].revision != first.revision
     assert ("Roll back to 1.0" in [action.label for action in card.actions]) == is_new_version_live
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from functools import partial
 
-from registry.dead_letters.connecting import places
+from registry.brokers import BROKERS
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
@@ -65,8 +65,11 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
 
 def _is_exchange(topic: Topic, evidence: Evidence) -> bool:
     """A design doesn't say so, but a source that sends there does. Its topic may end with a routing key."""
-    sources = [source for source in evidence.sources if source.topic_kind == places.EXCHANGE]
-    return any((source.broker.slug, source.topic.partition(":")[0]) == (topic.broker, topic.name) for source in sources)
+    for source in evidence.sources:
+        is_same_topic = (source.broker.slug, source.topic.partition(":")[0]) == (topic.broker, topic.name)
+        if is_same_topic and source.topic_kind == BROKERS[source.broker.kind].exchange_kind:
+            return True
+    return False
 
 
 def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
