@@ -86,9 +86,10 @@ def test_every_worker_follows_an_override(host, service, change, provider, opera
         with open_breaker(change.integration, operator):
             time.sleep(FOLLOWS_WITHIN_S)
             assert list_callers(workers, provider) == set()
-            wait_until(lambda: read_statuses(operator) >= {(process_id, "Up to date") for process_id in process_ids})
-            # The earlier invocations of a handler have ended.
-            assert {status for _, status in read_statuses(operator)} <= {"Up to date", "Ended"}
+            # Each invocation of a handler ends with a last report.
+            current = "Up to date, ended" if host == "handler" else "Up to date"
+            wait_until(lambda: read_statuses(operator) >= {(process_id, current) for process_id in process_ids})
+            assert {status for _, status in read_statuses(operator)} <= {current, "Ended"}
 
 
 @pytest.mark.parametrize("host", [name for name in WSGI_SERVERS if name.endswith("preloaded")])
