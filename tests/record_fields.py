@@ -31,6 +31,11 @@ class FieldCase(NamedTuple):
     words: str
     """How people read the new value."""
 
+    @property
+    def document_words(self):
+        """The document writes an operation's type as GraphQL does."""
+        return self.new if self.address.endswith(".graphql_type") else self.words
+
     def build_document(self, content, document=None):
         """Return a document with this content at the field, in lists with one row."""
         document = node = {} if document is None else document

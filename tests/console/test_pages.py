@@ -290,7 +290,7 @@ ODD = [
         ("redrives", ("cursor",)),
         ("environments", ("cursor",)),
         ("rules", ("q", "severity")),
-        ("problems", ("source", "rule", "severity", "environment", "cursor")),
+        ("problems", ("source", "rule", "severity", "environment")),
         ("audit-log", ("chain", "kind", "actor", "subject", "request", "from", "to", "cursor")),
     ],
 )
@@ -303,6 +303,13 @@ def test_unusual_search_input_causes_no_server_error(
             parameter
         )
         assert "<script>alert" not in response.content.decode()
+
+
+@pytest.mark.long("sweeps")
+def test_only_the_side_lists_of_problems_have_pages(approved: Integration, by_ann: Client) -> None:
+    for text in ODD[1:]:
+        assert by_ann.get(reverse("problems"), {"cursor": text}).status_code == 200
+        assert by_ann.get(reverse("problems"), {"cursor": text, "source": "findings"}).status_code == 400
 
 
 @pytest.mark.parametrize(

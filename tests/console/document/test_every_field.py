@@ -14,13 +14,13 @@ from tests.record_fields import build_full_document, list_cases
 
 pytestmark = pytest.mark.long("sweeps")
 
-NOT_TYPED = {"attachments.0.sha256", "overview.custom_fields.0.name", "contracts.0.idempotent_by_nature"}
-"""A hash follows from its file, a custom field's name from its definition, and the last from *Idempotent*."""
-
-
-def spell(case):
-    """The document writes an operation's type as GraphQL does."""
-    return case.new if case.address.endswith(".graphql_type") else case.words
+NOT_TYPED = {
+    "attachments.0.sha256",
+    "overview.custom_fields.0.name",
+    "contracts.0.idempotent_by_nature",
+    "contracts.0.retries_only_queries",
+}
+"""A hash follows from its file, a custom field's name from its definition, and the last two from *Idempotent*."""
 
 
 def read_value(page, address):
@@ -53,13 +53,14 @@ def test_each_field_can_be_changed_and_is_shown(section, draft, ann):
         if case.address not in NOT_TYPED:
             block = open_block_with(case.address, parse(client.get(DESIGN).content), ann)
             control = block.html.find(attrs={"name": case.address})
+            assert control, case
             block.save(
                 {case.address: control.find(string=case.words).parent["value"] if control.option else case.words}
             )
             if case.words == "49.90" and control.name == "textarea":
                 block.save({case.address: case.new})
             assert read_stored(case.address) == case.new, case
-        assert spell(case) in read_value(parse(client.get(DESIGN).content), case.address), case
+        assert case.document_words in read_value(parse(client.get(DESIGN).content), case.address), case
 
 
 def open_block_with(address, page, person):
@@ -80,7 +81,7 @@ def test_no_protocol_hides_a_value_from_a_reader(protocol, draft, ann, cora):
     page = parse(sign_in(cora).get(DESIGN).content)
     words = {value["data-address"]: read_text(value) for value in page.find_all(class_="value")}
     assert [
-        case for case in cases if spell(case) not in (words.get(case.address) or read_value(page, case.address))
+        case for case in cases if case.document_words not in (words.get(case.address) or read_value(page, case.address))
     ] == []
     ids = [element["id"] for element in page.find_all(id=True)]
     assert sorted(ids) == sorted(set(ids))

@@ -50,8 +50,8 @@ def test_each_field_is_marked_when_it_is_changed_added_or_removed(section):
             continue
         old, new, without = (case.build_document(content) for content in (case.old, case.new, None))
         for other in (old, without, dict[str, Any]()):
-            assert case.words in read_marks(compare(other, new), "ins"), case
-            assert case.words in read_marks(compare(new, other), "del"), case
+            assert case.document_words in read_marks(compare(other, new), "ins"), case
+            assert case.document_words in read_marks(compare(new, other), "del"), case
 
 
 def test_a_moved_item_of_each_list_is_named():
