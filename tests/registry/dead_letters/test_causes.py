@@ -141,7 +141,9 @@ def test_causes_are_sorted_by_open_messages_and_show_an_example_to_readers(sourc
     collect(source, 6, 6)
     url = reverse("source", args=[source.pk])
     page = text(sign_in(ann).get(url))
-    assert page.index("BookingNotFoundException") < page.index("IllegalStateException Ledger period is closed")
+    assert page.index("BookingNotFoundException") < page.index(
+        "IllegalStateException For example: Ledger period is closed"
+    )
     assert "shop.BookingNotFoundException" not in page
     assert "Ledger period" not in text(sign_in(mallory).get(url))
     actions.archive(source, [letter.pk for letter in bookings[:2]], reason="r", by=oncall)
