@@ -1,7 +1,7 @@
 """A duplicate of an attempt that got no answer is no proof that the work was done."""
 
+import socket
 import threading
-from urllib.parse import urlsplit
 
 from ..bench import Bench, case, case_per_variant
 from ..provider import Provider, Reply
@@ -38,22 +38,25 @@ def a_duplicate_has_a_known_outcome_after(bench: Bench, earlier: str) -> None:
 
 @case("calls", "unknown_outcomes")
 def a_duplicate_has_a_known_outcome_after_a_refused_connection(bench: Bench) -> None:
-    with Provider() as stopped:
-        url = stopped.url
-    bench.obey(endpoint=url, retry={"max_retries": 3, "delays_ms": [1_000]})
     has_ended = threading.Event()
 
-    def serve_later() -> None:
+    def serve_later(port: int) -> None:
         has_ended.wait(0.5)
-        with Provider(urlsplit(url).port or 0) as provider:
+        with Provider(port) as provider:
             provider.default_reply = Reply(409)
             has_ended.wait()
 
-    threading.Thread(target=serve_later, daemon=True).start()
-    try:
-        answer = bench.call("POST")
-    finally:
-        has_ended.set()
+    # A socket that doesn't listen refuses connections, and keeps other cases from getting its port.
+    with socket.socket() as reserved:
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        port = reserved.getsockname()[1]
+        bench.obey(endpoint=f"http://127.0.0.1:{port}", retry={"max_retries": 3, "delays_ms": [1_000]})
+        threading.Thread(target=serve_later, args=(port,), daemon=True).start()
+        try:
+            answer = bench.call("POST")
+        finally:
+            has_ended.set()
     assert answer.get("status") == 409 and not answer.get("is_outcome_unknown"), answer
 
 
