@@ -89,14 +89,26 @@ class Guest:
                 tunnel.terminate()
 
 
-def choose_processor():
-    """Return the options for KVM if QEMU starts with them, and otherwise those for emulation."""
+def choose_processor(kernel):
     kvm = ["-accel", "kvm", "-cpu", "host"]
-    command = [find_program("qemu-system-x86_64"), *kvm, "-nodefaults", "-display", "none", "-S", "-monitor", "stdio"]
-    if subprocess.run(command, input=b"quit\n", capture_output=True, timeout=60).returncode == 0:
+    if can_boot(kernel, kvm):
         return kvm
     # The clock counts instructions, so that no timeout in the guest depends on the load of this machine.
     return ["-accel", "tcg", "-cpu", "Nehalem", "-icount", "shift=0,sleep=on"]
+
+
+def can_boot(kernel, processor):
+    """Boot the kernel until it misses its disk. Inside a virtual machine, KVM may start and then never get that far."""
+    command = [
+        *(find_program("qemu-system-x86_64"), *processor, "-m", "512"),
+        *("-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot"),
+        *("-kernel", str(kernel), "-append", "console=ttyS0 quiet panic=-1"),
+    ]
+    try:
+        boot = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=20)
+    except subprocess.TimeoutExpired:
+        return False
+    return b"Unable to mount root" in boot.stdout
 
 
 @contextmanager
@@ -110,7 +122,7 @@ def start_guest(root):
     guest = Guest(key, {port: find_free_port() for port in (22, 80, 443)})
     forwards = ",".join(f"hostfwd=tcp:127.0.0.1:{outer}-:{inner}" for inner, outer in guest.ports.items())
     command = [
-        *(find_program("qemu-system-x86_64"), *choose_processor(), "-m", "4096"),
+        *(find_program("qemu-system-x86_64"), *choose_processor(root / "vmlinuz"), "-m", "4096"),
         *("-nodefaults", "-display", "none", "-serial", "stdio"),
         *("-kernel", str(root / "vmlinuz"), "-initrd", str(root / "initrd")),
         *("-append", "root=/dev/vda rootfstype=ext4 rw console=ttyS0 quiet mitigations=off norandmaps"),
