@@ -49,7 +49,7 @@ def test_broken_consumer_behind_a_wait_queue_gets_only_the_trial_message(scenari
 def test_busy_queue_needs_no_person_and_keeps_the_time_of_the_dialog(scenario, urls):
     with run_shop(scenario, urls, count=100, ttl_ms=1_000):
         scenario.set_mode("repaired")
-        [(minutes, seconds)] = re.findall(r"About (\d+) minutes? (\d+) seconds", scenario.retry())
+        [(minutes, seconds)] = re.findall(r"Sending takes about (\d+) minutes? (\d+) seconds", scenario.retry())
         job = RedriveJob.objects.get()
         promised_s = int(minutes) * 60 + int(seconds)
         work_like_beat(scenario, lambda: jobs.get_progress(job).acknowledged == 100, within_s=2 * promised_s)
