@@ -67,12 +67,14 @@ IS_STAYING = """async () => {
     await new Promise((resolve) => setTimeout(resolve));
     return globalThis.isLeaving && writing.isSending;
 }"""
-AIM = """(target) => {
+AIM = """async (target) => {
     const value = listValues().find((value) => String(readTarget(value)) === String(target));
     value?.scrollIntoView({ block: "center", inline: "center", behavior: "instant" });
     // A click would open its list, which a test can't choose from. The next key would then take the list's old choice.
     const select = value?.querySelector("select");
     if (select) return select.focus();
+    // The menu of the value under the pointer only follows the scrolling with the next frame.
+    await new Promise(requestAnimationFrame);
     const box = value?.getClientRects()[0];
     return box && [box.x + 3, box.y + box.height / 2];
 }"""
