@@ -16,7 +16,7 @@ from registry.services.file_deliveries import excuses, recording, settling
 from registry.services.live import releases
 from registry.services.monitoring import synthetic_checks
 from registry.services.monitoring.promises import storing
-from registry.support.errors import Conflict
+from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import sign_in, text
 from tests.overviews.clearing import Clearing, list_notified
 from tests.overviews.company import Company
@@ -195,6 +195,29 @@ def test_owners_excuse_runs_afterwards_and_beforehand(clearing):
     company, period = clearing.company, (timezone.now(), timezone.now())
     with pytest.raises(Conflict):
         excuses.excuse(Integration.objects.get(), company.production, "gone", period, reason="Strike", by=company.ada)
+
+
+@pytest.mark.parametrize(
+    ("first_day", "last_day", "message"),
+    [(400, 401, "over a year from now"), (3, 2, "within three months"), (3, 100, "within three months")],
+)
+def test_an_excuse_for_an_unlikely_period_is_refused(clearing, first_day, last_day, message):
+    clearing.release()
+    typed = {"first_day": name_day(clearing, first_day), "last_day": name_day(clearing, last_day), "reason": "Strike"}
+    assert message in text(sign_in(Person.objects.get(username="beta-lead")).post(EXCUSE, typed))
+    assert not FileExcuse.objects.exists()
+
+
+def test_a_stranger_can_neither_excuse_a_run_nor_withdraw_an_excuse(clearing):
+    clearing.release()
+    owner, stranger = (Person.objects.get(username=name) for name in ("beta-lead", "delta-lead"))
+    run = Integration.objects.get(), clearing.company.production, "alpha-beta", (timezone.now(), timezone.now())
+    with pytest.raises(NotAllowed):
+        excuses.excuse(*run, reason="Strike", by=stranger)
+    stored = excuses.excuse(*run, reason="Strike", by=owner)
+    with pytest.raises(NotAllowed):
+        excuses.withdraw(stored, by=stranger)
+    assert FileExcuse.objects.get() == stored
 
 
 def test_a_punctual_file_shows_on_the_page_of_its_team(clearing, ann):

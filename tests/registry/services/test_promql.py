@@ -30,6 +30,14 @@ def test_an_answer_without_series_is_a_problem_of_the_query(catalog, status, ans
             client.query("1")
 
 
+def test_the_text_of_an_error_page_is_not_returned(catalog):
+    """The canned server only takes queries, and answers a GET with an error page."""
+    with run_canned_server(answer_with()) as (url, _):
+        client = promql.Client(telemetry.connect(url), time.time())
+        with pytest.raises(promql.ServerError, match="status 501"):
+            client.fetch_text("/metrics")
+
+
 def test_no_query_is_sent_after_the_time_for_a_reading(catalog):
     with run_canned_server(answer_with()) as (url, requests):
         client = promql.Client(telemetry.connect(url), time.time(), timeout_s=0)

@@ -15,7 +15,7 @@ from django.utils import timezone
 from registry.models import Event, Integration, System, to_version
 from registry.services.authoring import corrections
 from registry.services.monitoring import failed_tests, junit_reports, scenario_results
-from registry.support.errors import Conflict
+from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 from tests.console.browsing import sign_in, text
 from tests.registry.services.monitoring.pipeline import API, Pipeline, add_operation, fix_typo, hold_production
@@ -66,6 +66,7 @@ def test_a_pass_beside_a_crash_is_not_known(pipeline):
     assert report("card-crashes", "cash-passes").unmatched_failures == ["test_card failed as a whole"]
     promises = pipeline.client.get(f"{API}/promises", {"environment": "production"}).json()["items"]
     assert [promise["state"] for promise in promises if promise["kind"] == "scenario"] == ["not_known"]
+    assert pipeline.read_gate("tests") == "not_checked"
 
 
 def test_a_crash_without_a_file_lasts_until_the_next_report(pipeline):
@@ -134,6 +135,8 @@ def test_an_owner_dismisses_the_failures_that_they_saw(pipeline, approved, cora,
         failed_tests.dismiss(approved, older_tab["tests"], reason="Gone.", by=cora)
     assert browser.post(url, fill_in() | {"reason": " "}).status_code == 400
     assert sign_in(mallory).post(url, fill_in()).status_code == 403
+    with pytest.raises(NotAllowed):
+        failed_tests.dismiss(approved, fill_in()["tests"], reason="Gone.", by=mallory)
     assert pipeline.read_gate("tests") == "failed"
     assert browser.post(url, fill_in()).status_code == 302
     assert pipeline.read_gate("tests") == "not_checked"
