@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from registry.delivery.repeated_writes import has_retries
 from registry.design.definitions.graphql_operations import find_graphql_operation, list_graphql_operations
 from registry.design.diff.matching import match
+from registry.design.diff.worst_cases import compute_first_failure_ms
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
 from registry.design.record.contracts import Contract, Operation
@@ -41,6 +42,7 @@ class Timeline:
     total_timeout_ms: int | None
     sentence: str
     attempts: int = 1
+    """How often the call can be sent. Attempts that fail sooner leave time for more than are drawn."""
     longest_ms: int | None = None
     """The limit for the call, also if its answer arrives slowly."""
 
@@ -246,31 +248,31 @@ def _build_timelines(contract: Contract, groups: Iterable[_Calls]) -> list[Timel
 
 def _build_timeline(contract: Contract, calls: _Calls) -> Timeline | None:
     policy = calls.policy
-    attempt_ms = _get_attempt_ms(policy)
+    attempt_ms = compute_first_failure_ms(policy)
     if attempt_ms is None and not policy.retry.max_retries:
         return None
     if reason := _explain_single_attempt(contract, calls):
         policy = addresses.replace(policy, "retry.max_retries", 0)
     waits = policy.retry.waits_ms()
+    attempts, longest_ms = policy.retry.attempts or 1, policy.compute_longest_ms()
     if attempt_ms is None or (waits is None and policy.retry.max_retries):
         missing = "timeout" if attempt_ms is None else "delay between attempts"
-        sentence = f"Worst case: {format_count(policy.retry.attempts or 1, 'attempt')}. No {missing} is stated."
-        return Timeline(calls.name, (), None, sentence + reason, policy.retry.attempts or 1, policy.timeouts.total_ms)
+        sentence = f"Worst case: {format_count(attempts, 'attempt')}. No {missing} is stated."
+        return Timeline(calls.name, (), None, sentence + reason, attempts, longest_ms)
     segments = tuple(_iter_segments(policy, attempt_ms, waits or ()))
-    attempts = sum(segment.kind == "attempt" for segment in segments)
+    drawn_attempts = sum(segment.kind == "attempt" for segment in segments)
     length_ms = sum(segment.length_ms for segment in segments)
     sentence = f"Worst case: {format_count(attempts, 'attempt')} in {format_ms(length_ms)}"
-    if attempts < (policy.retry.attempts or 1):
-        sentence = f"Worst case: {format_ms(length_ms)}, with time for {attempts} of {policy.retry.attempts} attempts"
-    total_ms = policy.timeouts.total_ms
+    if drawn_attempts < attempts:
+        limit = format_ms(longest_ms or length_ms)
+        sentence = f"Worst case: {limit}, with time for {drawn_attempts} of {attempts} attempts"
     # A read timeout doesn't end an answer that arrives slowly.
-    longest_ms = length_ms if policy.retry.attempt_timeout_ms else total_ms
-    if longest_ms is None:
+    elif longest_ms is None:
         sentence += " without an answer. A slow answer has no signed limit"
     elif longest_ms > length_ms:
         sentence += " without an answer. A slow answer can last until the total timeout"
     sentence += f".{reason or _describe_load(calls)}"
-    return Timeline(calls.name, segments, total_ms, sentence, attempts, longest_ms)
+    return Timeline(calls.name, segments, policy.timeouts.total_ms, sentence, attempts, longest_ms)
 
 
 def _explain_single_attempt(contract: Contract, calls: _Calls) -> str:
@@ -303,13 +305,6 @@ def _retries_only_refusals(contract: Contract, retry: Retry) -> bool:
     """Whether only 429 is retried. In that case, it doesn't matter whether a call is idempotent."""
     retried = find_retried(contract, retry)
     return not retried.is_empty and not retried.may_follow_work
-
-
-def _get_attempt_ms(policy: Policy) -> int | None:
-    timeouts = policy.timeouts
-    if policy.retry.attempt_timeout_ms:
-        return policy.retry.attempt_timeout_ms
-    return timeouts.read_ms + (timeouts.connect_ms or 0) if timeouts.read_ms else timeouts.total_ms
 
 
 def _iter_segments(policy: Policy, attempt_ms: int, waits: tuple[int, ...]) -> Iterator[Segment]:

@@ -143,3 +143,23 @@ def test_idempotent_by_nature_without_operations_names_what_is_missing():
     picture = policy_picture.draw(documents.parse({"contracts": [plain]}).contracts[0])
     assert picture
     assert "and none is listed, so the SDKs don't retry it" in picture.timelines[-1].sentence
+
+
+@pytest.mark.parametrize("total_ms", [None, 30_000, 60_000, 300_000])
+def test_the_review_counts_the_attempts_that_fail_at_once(provider, total_ms):
+    retry = {"max_retries": 3, "base_delay_ms": 1, "attempt_timeout_ms": 30_000, "retry_on_statuses": [503]}
+    contract = {"name": "api", "protocol": "rest", "policy": {"retry": retry, "timeouts": {"total_ms": total_ms}}}
+    record = documents.parse({"contracts": [contract]})
+    integration = OfflineRegistry({"a": compile_settings(record, "production")}).integration("a")
+    with integration.http("api") as client:
+        count = provider.count_attempts(partial(client.get, provider.url), "503")
+    assert policy_picture.describe_worst_case(record.contracts[0]).startswith(f"{count} attempts, ")
+
+
+def test_attempts_that_fail_sooner_leave_time_for_a_retry_until_the_total_timeout():
+    """An attempt that fails after 0.9 s is followed by one from 2.9 s until the end."""
+    retry = {"max_retries": 2, "base_delay_ms": 2_000, "attempt_timeout_ms": 1_000, "retry_on_statuses": [503]}
+    plain = {"protocol": "rest", "policy": {"retry": retry, "timeouts": {"total_ms": 3_000}}}
+    [contract] = documents.parse({"contracts": [plain]}).contracts
+    assert list_timelines(contract)[0].sentence.startswith("Worst case: 3 s, with time for 1 of 3 attempts.")
+    assert policy_picture.describe_worst_case(contract) == "3 attempts, and 3 s in all"
