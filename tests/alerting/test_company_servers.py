@@ -9,7 +9,7 @@ import yaml
 from django.utils import timezone
 from sdk_contract.provider import Provider, Reply
 
-from registry.models import Alert, Integration, Release
+from registry.models import Alert, Instance, Integration, Release
 from registry.services.live.instances import Breaker, Counters
 from registry.services.monitoring import alerts, paging
 from registry.services.monitoring.promises import storing
@@ -149,6 +149,15 @@ def test_a_rule_is_only_met_while_it_has_input(monitoring, console, ann, sign):
         monitoring.end_silence(silence)
         export("staging", 0)
         wait_for(lambda: list_states() == {"not_known"})
+
+
+def test_an_alert_that_outlives_its_input_is_not_called_unable_to_fire(monitoring, console):
+    report("open")
+    wait_for(monitoring.list_alerts)
+    Instance.objects.all().delete()
+    wait_for(lambda: console.find().state == "not_known")
+    assert monitoring.list_alerts() and "Firing" in console.read()
+    assert console.find().evidence == "Prometheus lacks current data for the rule, so it would miss a new failure"
 
 
 def test_only_a_silence_that_keeps_the_page_back_counts(monitoring, console, production):
