@@ -8,7 +8,7 @@ from django.utils import timezone
 from registry.design.quantities.plurals import format_count
 from registry.models import Release
 from registry.models.live.instances import REPORT_EVERY_SECONDS
-from registry.telemetry.current import WINDOW_S
+from registry.telemetry.current import UNCOUNTED_ANSWERS, WINDOW_S
 from registry.telemetry.reported import Minute, find_failing_since, read_minutes
 
 ACTIONS = (Release.Kind.OVERRIDDEN, Release.Kind.OVERRIDE_ENDED, Release.Kind.ROLLED_BACK)
@@ -28,7 +28,8 @@ def describe_opening(minutes: Sequence[Minute], *, is_open_everywhere: bool) -> 
             return (
                 f"{effect} Of {_describe_calls(newest)}, {newest.failed:,} failed and {newest.refused:,} were refused."
             )
-        return f"{effect} Of {_describe_calls(newest)}, {newest.attempted - newest.failed:,} succeeded."
+        successes = newest.attempted - newest.failed
+        return f"{effect} Of {_describe_calls(newest)}, {successes:,} had no error. {UNCOUNTED_ANSWERS}"
     return effect
 
 

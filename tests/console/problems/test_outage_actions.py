@@ -62,7 +62,7 @@ def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes,
     calls = f"the {120 * reports} calls reported since {service.now:%H:%M}:00 UTC"
     for url in (OVERVIEW, LIVE, "/problems/"):
         assert "37 of the latest 120 calls failed" in text(browser.get(url))
-    assert f"Of {calls}, {83 * reports} succeeded." in text(browser.get(f"{LIVE}open-breaker/"))
+    assert f"Of {calls}, {83 * reports} had no error." in text(browser.get(f"{LIVE}open-breaker/"))
     assert (list_actions(oncall), list_actions(mallory)) == (["Stop retries", "Open the breaker"], [])
 
 
@@ -71,11 +71,11 @@ def test_successes_are_those_of_the_newest_reports(service, oncall):
     service.run(0.5, "open", bad=20, rejected=70)
     browser = sign_in(oncall)
     page = text(browser.get(f"{LIVE}open-breaker/"))
-    assert "its breaker as open already" in page and "succeed" not in page
+    assert "its breaker as open already" in page and "had no error" not in page
     service.run(1, "open", rejected=90)
     service.run(0.5, good=90)
     page = text(browser.get(f"{LIVE}open-breaker/"))
-    assert f"Of the 45 calls reported since {service.now:%H:%M}:00 UTC, 45 succeeded." in page
+    assert f"Of the 45 calls reported since {service.now:%H:%M}:00 UTC, 45 had no error. Answers such as" in page
 
 
 def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
