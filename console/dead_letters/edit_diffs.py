@@ -1,22 +1,18 @@
 """Edits of a message as shown on its pages: who made them, when and why, with the changes marked."""
 
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 
 from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 
-from registry.dead_letters.content import payloads
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
 from registry.document.changes import lines, words
 from registry.document.changes.alignment import Budget
 from registry.document.changes.html import LineBudget, wrap_in
 from registry.document.text import visible_text
-from registry.models import DeadLetter, PayloadEdit
-from registry.models.dead_letters.letters import GENERATED_ID
-from registry.support.errors import Conflict
+from registry.models import PayloadEdit
 
 SIGNS = {"added": "+", "removed": "−", "moved": "⇅", "renamed": "→", "reformatted": "≈"}
 MAX_MARKED_LENGTH = 2_000
@@ -50,26 +46,21 @@ class EditDisplay:
     edit: PayloadEdit
     rows: tuple[Row, ...] | None
     is_newest: bool
-    is_new_event: bool
     reason: str
     schema_problem: str
     """The reason and the problem are without hidden values."""
 
 
 def describe_edits(
-    letter: DeadLetter, edits: Iterable[PayloadEdit], diffs: Mapping[int, EditDiff], hidden: HiddenValues
+    edits: Iterable[PayloadEdit], diffs: Mapping[int, EditDiff], hidden: HiddenValues
 ) -> list[EditDisplay]:
     """Return the edits of a message in the given order, which must be newest first."""
     budget = Budget()
-    wire_id = letter.wire_id
-    with suppress(Conflict):
-        wire_id = payloads.decrypt_wire_id(letter)
     return [
         EditDisplay(
             edit,
             build_rows(diffs[edit.pk], budget) if edit.pk in diffs else None,
             is_newest=not index,
-            is_new_event=edit.wire_id != wire_id and edit.wire_id.startswith(GENERATED_ID),
             reason=hidden.redact(edit.reason),
             schema_problem=hidden.redact(edit.schema_problem or ""),
         )

@@ -285,11 +285,11 @@ def _list_lineage(dead_letter: DeadLetter) -> list[DeadLetter]:
 
 def _list_edits(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> list[EditDisplay]:
     """Return the edits, newest first. The newest one includes its changes."""
-    all_edits: Any = dead_letter.edits.select_related("by").order_by("-pk")
+    all_edits: Any = dead_letter.edits.select_related("by").annotate(has_new_id=edits.HAS_NEW_ID).order_by("-pk")
     newest = list(all_edits[:MAX_COMPARED])
     older = all_edits.defer("body", "headers")[MAX_COMPARED:] if len(newest) == MAX_COMPARED else []
     diffs = edits.diff_edits(dead_letter, newest, by=by) if newest else {}
-    return edit_diffs.describe_edits(dead_letter, [*newest, *older], diffs, hidden)
+    return edit_diffs.describe_edits([*newest, *older], diffs, hidden)
 
 
 def _build_form_context(
