@@ -18,8 +18,8 @@ from registry.models import Broker, DeadLetterSource, Environment
 from registry.models.dead_letters.sources import DEFAULT_RETENTION_DAYS
 
 KINDS_HELP = (
-    "RabbitMQ: quorum, classic or stream. Redis Streams: the field that contains the body, if its name is not “body”."
-    " Leave empty for other brokers."
+    "Required for RabbitMQ: quorum, classic or stream. Redis Streams: the field that contains the body, if its name"
+    " is not “body”. Leave empty for other brokers."
 )
 SECURITY_FIELDS = ("credentials", "authority", "client_certificate", "client_key", "token_url", "token_scope")
 LIST_FIELDS = ("masked", "searchable")
@@ -247,4 +247,6 @@ class SourceForm(SourceSettingsForm):
         arguments = super().to_arguments(cleaned)
         if BROKERS[arguments["broker"].kind].has_free_kinds:
             arguments["topic_kind"] = arguments["topic_kind"] or arguments["place_kind"]
+        else:
+            arguments |= {name: arguments[name].lower() for name in ("topic_kind", "place_kind")}
         return arguments

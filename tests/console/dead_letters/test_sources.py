@@ -249,3 +249,14 @@ def test_source_form_explains_a_design_without_topics(catalog: landscape.Catalog
     assert "The approved design has no topics" in text(client.get(reverse("source-new", args=["bare"])))
     assert "once a design is approved" in text(client.get(reverse("integration-dead-letters", args=["bare"])))
     assert client.get(reverse("source-new", args=["bare"]) + "?broker=%00&topic=%00").status_code == 200
+
+
+def test_rabbitmq_needs_both_kinds_in_any_letter_case(approved: Integration, queues: Broker, cora: Person) -> None:
+    client, address = sign_in(cora), reverse("source-new", args=[SLUG])
+    page = client.get(address)
+    assert text(page).count("Required for RabbitMQ") == 2
+    form_data = form(page) | {"broker": str(queues.pk), "topic": TOPIC, "place": "orders.dead"}
+    refusal = text(client.post(address, form_data))
+    assert "Kind of topic : Is missing." in refusal and "Kind of place : Is missing." in refusal
+    client.post(address, form_data | {"topic_kind": "Quorum", "place_kind": "CLASSIC"})
+    assert list(DeadLetterSource.objects.values_list("topic_kind", "place_kind")) == [("quorum", "classic")]
