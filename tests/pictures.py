@@ -40,7 +40,7 @@ class Picture:
 OUTAGE = Picture("problems", "ops", "/problems/")
 HEALTHY = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
-    Picture("charts", "ann", f"{PAYMENTS}/?period=month#health", height=600),
+    Picture("charts", "ann", f"{PAYMENTS}/?period=month#health", height=630),
     Picture("map", "ann", "/landscape/", height=1_040),
     Picture("system", "ann", "/systems/order-service/"),
     Picture("editor", "ann", "/integrations/delivery-slots/design/", value="overview.impact_if_down"),
