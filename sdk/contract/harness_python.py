@@ -57,6 +57,7 @@ CAN = [
     "shared-limits",
     "grants",
     "calendar-day",
+    "share-messages",
     "graphql",
     "credential-failures",
     "unknown_outcomes",

@@ -35,10 +35,11 @@ class LimitReachedError extends Error {
   name = "LimitReachedError";
 
   /** @param {string} contract @param {string} limit @param {number} retryInMs */
-  constructor(contract, limit, retryInMs) {
+  constructor(contract, limit, retryInMs, isShare = false) {
     const wait = retryInMs > 60_000 ? `about ${Math.ceil(retryInMs / 60_000)} min` : `${Math.ceil(retryInMs)} ms`;
-    const advice = `try again in ${wait}`;
-    super(`${contract}: the limit ${limit} is reached; ${advice}; the request was not sent`);
+    let cause = `the limit ${limit} is reached; try again in ${wait}`;
+    if (isShare) cause = `this process has no share of the limit ${limit} left; the limit itself may have room`;
+    super(`${contract}: ${cause}; the request was not sent`);
     this.contract = contract;
     this.limit = limit;
     this.retryInMs = retryInMs;

@@ -31,6 +31,7 @@ class Gate {
   queue = new WaitQueue(this);
   /** The limit that last made a call wait. */
   awaitedLimit = "";
+  awaitsShare = false;
   hasWarnedOfRetries = false;
   hasHadSettings = false;
   served = new Tally();
@@ -104,10 +105,11 @@ class Gate {
     }
     const shortage = this.#checkShare(now, deadline) ?? this.#checkWindows(now);
     if (!shortage) return undefined;
-    const { limit, waitMs, isAsking } = shortage;
+    const { limit, waitMs, isAsking, isShare = false } = shortage;
     this.awaitedLimit = limit.name;
+    this.awaitsShare = isShare;
     const canWait = (isAsking || limit.action === "wait") && now + waitMs < deadline;
-    return canWait ? waitMs : new LimitReachedError(this.name, limit.name, waitMs);
+    return canWait ? waitMs : new LimitReachedError(this.name, limit.name, waitMs, isShare);
   }
 
   /** @param {number} now @param {number} deadline */

@@ -16,7 +16,10 @@ const POLL_MS = 10;
 /** A waiting call asks again after this time, because the share may have grown. */
 const RECHECK_MS = 1_000;
 
-/** @typedef {{ limit: Limit, waitMs: number, isAsking?: boolean }} Shortage */
+/**
+ * With `isShare`, only the share of this process is known to be used up.
+ * @typedef {{ limit: Limit, waitMs: number, isAsking?: boolean, isShare?: boolean }} Shortage
+ */
 
 /**
  * - asking: there is no grant, but one is expected. Calls wait for it.
@@ -90,6 +93,7 @@ class Share {
         shortage = this.#checkPaced(limits, limit, now);
     }
     shortage ??= this.#checkSecond(limits, part, callsInSecond);
+    if (shortage) shortage.isShare = state !== "refused" && now >= this.#allowance.quotaReturnsAt;
     // A paced call counts each time that it asks, so that its share grows.
     this.#isCallWaiting = state !== "paced" && (shortage?.isAsking || shortage?.limit.action === "wait");
     return shortage;

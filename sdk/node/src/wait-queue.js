@@ -58,8 +58,8 @@ class WaitQueue {
   }
 
   #reject() {
-    const { name, awaitedLimit } = this.#gate;
-    return new LimitReachedError(name, awaitedLimit, Math.max(0, this.#roomAt - performance.now()));
+    const { name, awaitedLimit, awaitsShare } = this.#gate;
+    return new LimitReachedError(name, awaitedLimit, Math.max(0, this.#roomAt - performance.now()), awaitsShare);
   }
 }
 

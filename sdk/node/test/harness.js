@@ -37,6 +37,7 @@ const CAN = [
   "shared-limits",
   "grants",
   "calendar-day",
+  "share-messages",
   "graphql",
   "credential-failures",
   "unknown_outcomes",

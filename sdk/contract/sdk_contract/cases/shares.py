@@ -160,3 +160,37 @@ def a_new_process_starts_although_others_hold_all_shares(bench: Bench) -> None:
 def a_spent_quota_stops_a_new_process_also_without_grants(bench: Bench) -> None:
     _start(bench, {"share_ppm": 0, "daily_calls": 0, "quota_returns_in_s": 3_600}, daily_quota=1_000)
     assert bench.call().get("error") == "limit_reached"
+
+
+@case("shares", "share-messages")
+def a_used_up_share_is_not_called_a_reached_limit(bench: Bench) -> None:
+    _start(bench, {"share_ppm": 1_000, "daily_calls": 3}, daily_quota=1_000)
+    bench.registry.stop()
+    _assert_only_the_share_is_blamed(bench)
+
+
+@case("shares", "share-messages")
+def a_call_that_waited_for_a_share_does_not_blame_the_limit(bench: Bench) -> None:
+    bench.registry.report_after_s = PATIENCE_S
+    limits = {"shared_by_instances": True, "daily_quota": 1_000, "daily_action": "wait"}
+    bench.obey(rate_limit=limits, timeouts={"total_ms": 2_500})
+    _assert_only_the_share_is_blamed(bench)
+
+
+def _assert_only_the_share_is_blamed(bench: Bench) -> None:
+    answers = [bench.call() for _ in range(4)]
+    assert len(bench.provider.seen) <= 3
+    assert "this process has no share of the limit daily_quota left" in answers[-1]["message"]
+    assert "is reached" not in answers[-1]["message"]
+
+
+@case("shares", "share-messages")
+def a_spent_quota_is_called_reached(bench: Bench) -> None:
+    _start(bench, {"share_ppm": 0, "daily_calls": 0, "quota_returns_in_s": 3_600}, daily_quota=1_000)
+    assert "the limit daily_quota is reached" in bench.call()["message"]
+
+
+@case("shares", "share-messages")
+def a_limit_without_grants_left_is_called_reached(bench: Bench) -> None:
+    _start(bench, _grant(0), requests_per_minute=600)
+    assert "the limit requests_per_minute is reached" in bench.call()["message"]

@@ -32,9 +32,9 @@ class CircuitOpen(PolicyError):
 
 
 class LimitReached(PolicyError):
-    """A rate limit of the contract is reached, so nothing was sent."""
+    """A rate limit of the contract is reached, or only this process's share of it, so nothing was sent."""
 
-    def __init__(self, contract: str, limit: str, action: str, retry_in_s: float) -> None:
+    def __init__(self, contract: str, limit: str, action: str, retry_in_s: float, is_share: bool = False) -> None:
         advice = {
             "reject_and_contact_support": "agree on more with the provider",
             "reject_with_retry_after": f"there is room in {retry_in_s:.1f} s",
@@ -42,12 +42,16 @@ class LimitReached(PolicyError):
         }.get(action, "call more slowly")
         if limit == "daily_quota":
             advice = f"it has room again in about {math.ceil(retry_in_s / 60):,} min"
-        super().__init__(f"{contract}: the limit {limit} is reached; {advice}; the request was not sent")
+        cause = f"the limit {limit} is reached; {advice}"
+        if is_share:
+            cause = f"this process has no share of the limit {limit} left; the limit itself may have room"
+        super().__init__(f"{contract}: {cause}; the request was not sent")
         self.contract, self.limit, self.action = contract, limit, action
+        self._is_share = is_share
         self.retry_in_s = None if action == "reject_immediately" else retry_in_s
 
     def __reduce__(self) -> tuple[type, tuple[object, ...]]:
-        return type(self), (self.contract, self.limit, self.action, self.retry_in_s or 0.0)
+        return type(self), (self.contract, self.limit, self.action, self.retry_in_s or 0.0, self._is_share)
 
 
 class WaitTooLong(LimitReached, httpx.PoolTimeout, TimeoutError):

@@ -57,7 +57,7 @@ class Line:
         self._open_attempts = 0
         self._counters, self._unserved_counters = Counters(), Counters()
         self._queue: deque[Ticket] = deque()
-        self._awaited_limit, self._room_at = "", 0.0
+        self._awaited_limit, self._awaits_share, self._room_at = "", False, 0.0
         """What the first ticket of the queue waits for."""
         self.has_warned_of_retries = False
 
@@ -107,9 +107,10 @@ class Line:
             return permit
         self._breaker.record(permit, None, contract.breaker, now)
         if full.limit.action == "wait":
-            self._awaited_limit, self._room_at = full.limit.name, now + full.room_in_s
+            self._awaited_limit, self._awaits_share = full.limit.name, full.is_share
+            self._room_at = now + full.room_in_s
             return self._queue_up(ticket, now)
-        return LimitReached(self.name, full.limit.name, full.limit.action, full.room_in_s)
+        return LimitReached(self.name, full.limit.name, full.limit.action, full.room_in_s, full.is_share)
 
     def _wait_for_trials(self, contract: Contract, ticket: Ticket, now: float) -> Wait | CircuitOpen:
         if self._breaker.last_state == "half_open" and (wait := self._trials.plan_wait(ticket, now)):
@@ -125,7 +126,7 @@ class Line:
         """Only the first ticket asks the limits, so that no later call takes its room."""
         room_in_s = max(0.0, self._room_at - now)
         if room_in_s >= ticket.seconds_left:
-            return WaitTooLong(self.name, self._awaited_limit, "wait", room_in_s)
+            return WaitTooLong(self.name, self._awaited_limit, "wait", room_in_s, self._awaits_share)
         if ticket.turn is None:
             ticket.turn = Future()
             self._queue.append(ticket)

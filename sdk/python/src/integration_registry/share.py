@@ -45,6 +45,8 @@ class Full:
 
     limit: Limit
     room_in_s: float
+    is_share: bool = False
+    """Whether only the share of this process is known to be used up."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,6 +113,8 @@ class Share:
             case State.PACED:
                 full = self._check_paced(limits, limit, now)
         full = full or self._check_second(limits, part, calls_in_second)
+        if full and state is not State.REFUSED and now >= self._allowance.quota_returns_at:
+            full = replace(full, is_share=True)
         # A paced call counts each time that it asks, so that its share grows.
         self._is_call_waiting = full is not None and full.limit.action == "wait" and state is not State.PACED
         return full

@@ -37,6 +37,7 @@ final class Gate {
   private Contract.RetryBudget retryBudget;
   private Duration totalTimeout;
   private String awaitedLimit = "";
+  private boolean awaitsShare;
   private boolean hasTimeouts;
   private int maxConcurrentCalls;
   private int openAttempts;
@@ -66,7 +67,7 @@ final class Gate {
     }
     if (maxConcurrentCalls > 0 && openAttempts >= maxConcurrentCalls) {
       breaker.cancel(permit);
-      throw new LimitReachedException(contract, "max_concurrent_calls", Duration.ZERO);
+      throw new LimitReachedException(contract, "max_concurrent_calls", Duration.ZERO, false);
     }
     long now = System.nanoTime();
     Share.Shortage shortage = findShortage(now, deadline);
@@ -86,9 +87,10 @@ final class Gate {
     long wait = shortage.waitNanos();
     if (shortage.letsCallWait() && wait < deadline - now) {
       awaitedLimit = shortage.limit().name();
+      awaitsShare = shortage.isShare();
       return new Admission(null, wait);
     }
-    throw new LimitReachedException(contract, shortage.limit().name(), Duration.ofNanos(wait));
+    throw new LimitReachedException(contract, shortage.limit().name(), Duration.ofNanos(wait), shortage.isShare());
   }
 
   /** Returns how long a call that the breaker didn't admit waits for the trials, or null if it is rejected. */
@@ -145,9 +147,9 @@ final class Gate {
     return !isOpen && limits.stream().anyMatch(limit -> limit.action() == Contract.LimitAction.WAIT);
   }
 
-  /** Returns the limit that last made a call wait. */
-  synchronized String awaitedLimit() {
-    return awaitedLimit;
+  /** Returns the error for a call that can't wait any longer. It names the limit that last made a call wait. */
+  synchronized LimitReachedException buildWaitError(Duration retryIn) {
+    return new LimitReachedException(contract, awaitedLimit, retryIn, awaitsShare);
   }
 
   /** Returns whether the retry budget allows another retry, and counts it if so. */

@@ -26,8 +26,15 @@ final class Share {
   /** A waiting call asks again after this time, because the share may have grown. */
   private static final double RECHECK_S = 1;
 
-  /** What prevents a call. While {@code isAsking}, the call waits whatever the limit's action is. */
-  record Shortage(Limit limit, double waitS, boolean isAsking) {
+  /**
+   * What prevents a call. While {@code isAsking}, the call waits whatever the limit's action is. With {@code isShare},
+   * only the share of this process is known to be used up.
+   */
+  record Shortage(Limit limit, double waitS, boolean isAsking, boolean isShare) {
+    Shortage(Limit limit, double waitS, boolean isAsking) {
+      this(limit, waitS, isAsking, false);
+    }
+
     boolean letsCallWait() {
       return isAsking || limit.action() == Contract.LimitAction.WAIT;
     }
@@ -102,6 +109,9 @@ final class Share {
     }
     if (shortage == null) {
       shortage = checkSecond(limits, part, callsInSecond);
+    }
+    if (shortage != null && state != State.REFUSED && now >= allowance.quotaReturnsAt) {
+      shortage = new Shortage(shortage.limit(), shortage.waitS(), shortage.isAsking(), true);
     }
     // A paced call counts each time that it asks, so that its share grows.
     isCallWaiting = shortage != null && shortage.letsCallWait() && state != State.PACED;

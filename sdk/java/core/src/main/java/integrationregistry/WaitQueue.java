@@ -32,7 +32,7 @@ final class WaitQueue {
     }
     long roomInNanos = Math.max(0, roomAt - now);
     if (roomInNanos >= deadline - now) {
-      throw new LimitReachedException(gate.contract, gate.awaitedLimit(), Duration.ofNanos(roomInNanos));
+      throw gate.buildWaitError(Duration.ofNanos(roomInNanos));
     }
     tickets.add(ticket);
     return new Gate.Admission(null, isFirst ? roomInNanos : deadline - now);
