@@ -104,6 +104,9 @@ def _flatten_group(path: Path, group: Mapping[str, Any]) -> Iterator[tuple[Path,
         elif name == "errors":
             for row in setting:
                 yield (*path, _format_error(row), "action"), row.get("action")
+        elif name == "close_codes":
+            for code, action in setting.items():
+                yield (*path, f"Close code {code}", "action"), action
         elif isinstance(setting, dict):
             yield from _flatten_group((*path, labels.format_field(name)), setting)
         else:

@@ -3,7 +3,7 @@
 from typing import Any
 
 from . import pointers
-from .base import UNITS
+from .base import UNITS, format_duration
 from .contracts import Contract
 from .durations import format_amount
 
@@ -53,7 +53,7 @@ _LABELS = {
     "base_urls": "Base URLs",
 }
 _ACRONYMS = {"rto": "RTO", "rpo": "RPO", "url": "URL", "p99": "p99", "id": "ID", "http": "HTTP"}
-_CHOICE_SETTINGS = {"protocol", "strategy", "jitter", "kind", "ordering", "forced", "resumption"}
+_CHOICE_SETTINGS = {"action", "protocol", "strategy", "jitter", "kind", "ordering", "forced", "resumption"}
 _UNIT_SUFFIXES = ("_ms", "_seconds", "_percent")
 
 
@@ -108,6 +108,8 @@ def format_setting(name: str, value: Any) -> str:
         return "yes" if value else "no"
     if name in _CHOICE_SETTINGS or name.endswith("_action"):
         return format_choice(str(value))
+    if name == "deduplication_window":
+        return format_duration(value)
     if isinstance(value, dict):
         return ", ".join(f"{key}: {format_setting(key, inner)}" for key, inner in value.items())
     if isinstance(value, list) and unit:

@@ -87,7 +87,7 @@ def _format(name: str, live: Any) -> str:
         return "not set"
     if name == "forced":
         return f"forced {live}"
-    return labels.format_choice(live) if name == "action" else labels.format_setting(name, live)
+    return labels.format_setting(name, live)
 
 
 def _look_up(settings: Any, path: Path) -> Any:

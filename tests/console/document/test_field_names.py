@@ -6,10 +6,11 @@ from django.template import engines
 from console.live import settings_table
 from registry.delivery.differences import compare_settings
 from registry.delivery.document import compile_settings
+from registry.demo.files import load_stories
 from registry.design.change_sets.summaries import summarize
 from registry.design.diff import Verdict
 from registry.design.fields.specs import get_specs
-from registry.design.record import DesignRecord
+from registry.design.record import DesignRecord, documents
 from registry.design.record.field_names import NAMES, name_path
 from registry.design.record.policy import LIVE_PARTS
 from registry.document.blocks.listing import build_tree
@@ -52,6 +53,32 @@ def test_a_setting_has_the_same_name_everywhere(path):
     assert str(line).startswith(f"Contract › {name}: ")
     assert f"api › {name}" in [change.label for change in served_changes]
     assert line.label.startswith("Contract › Policy › "), "The API keeps its label."
+
+
+def test_a_changed_setting_shows_its_choice_in_the_words_of_the_editor():
+    nodes = iter_values(build_tree(DesignRecord()))
+    choices = [choice for node in nodes for choice in node.spec.choices]
+    nothing = compile_settings(DesignRecord(), "production")
+    shown = set()
+    for story in load_stories():
+        served = compile_settings(documents.parse(story.steps[-1].document), "production")
+        for change in compare_settings(nothing, served):
+            if any(change.after == stored for stored, _ in choices):
+                shown.add((change.path[-1], change.after, change.after_text))
+
+    assert ("action", "fix_request", dict(choices)["fix_request"]) in shown
+    assert {(name, text) for name, stored, text in shown if (stored, text) not in choices} == set()
+
+
+def test_changed_close_codes_and_windows_are_shown_in_words():
+    definition = {"close_codes": [{"code": "4001", "action": "start_new_session"}]}
+    socket = {"name": "feed", "protocol": "websocket", "definition": definition}
+    record = documents.parse({"contracts": [socket], "topics": [{"name": "paid"}], "deduplication": {"window": "P7D"}})
+    changes = compare_settings(compile_settings(DesignRecord(), "staging"), compile_settings(record, "staging"))
+    texts = {change.label: change.after_text for change in changes}
+
+    assert texts["feed › Connection › Close code 4001 › Action"] == "Start a new session"
+    assert "7 days" in texts.values() and "P7D" not in texts.values()
 
 
 @pytest.mark.parametrize("path", SETTINGS)
