@@ -323,9 +323,8 @@ def _check_dead_letters(integration: Integration, environment: Environment) -> C
     if failed_count:
         text = f"Messages that failed in {environment.name} in the last two hours: {failed_count:,}."
         return Check("dead_letters", "failed", text, "Fix the cause first.")
-    for source in sources:
-        if doubt := explain_unread_queue(source.place, source.trouble, source.looked_at, timezone.now()):
-            return Check("dead_letters", "not_checked", f"{doubt}.")
+    if doubt := _explain_uncollected(sources):
+        return Check("dead_letters", "not_checked", doubt)
     return Check("dead_letters", "passed", f"No messages failed in {environment.name} in the last two hours.")
 
 
@@ -383,7 +382,19 @@ def _check_open_messages(integration: Integration) -> Check:
         return Check("dead_letters", "not_checked", "No dead-letter source is read.")
     if sources.filter(open_since__isnull=False).exists():
         return Check("dead_letters", "failed", "Some of its dead letters are open.", "Redrive or archive them first.")
+    if doubt := _explain_uncollected(sources):
+        return Check("dead_letters", "not_checked", doubt)
     return Check("dead_letters", "passed", "None of its dead letters are open.")
+
+
+def _explain_uncollected(sources: QuerySet[DeadLetterSource]) -> str:
+    """Say why a queue may hold unknown messages. `looked_at` can't tell, because counting them sets it too."""
+    for source in sources:
+        if doubt := explain_unread_queue(source.place, source.trouble, source.read_through_at, timezone.now()):
+            return f"{doubt}."
+        if source.read_through_at is None:
+            return f"The queue {source.place} hasn't been read to its end yet."
+    return ""
 
 
 def _select_sources(integration: Integration) -> QuerySet[DeadLetterSource]:

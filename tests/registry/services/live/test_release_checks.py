@@ -1,5 +1,6 @@
 """Whether a version can be released, or an integration retired: each reason, and what is not known."""
 
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -132,3 +133,18 @@ def test_instances_say_nothing_about_a_version_that_they_are_not_served(approved
     catalogs.save_environment(slug="later", name="Later", promoted_from=catalog.environments["staging"], by=ada)
     report(catalog, "staging")
     assert check_release(approved, "later", revisions.start_draft(approved, by=ann))["instances"] == "not_checked"
+
+
+@pytest.mark.parametrize(
+    ("minutes_since_reading", "trouble", "state"),
+    [(1, "", "passed"), (1, "Refused.", "not_checked"), (30, "", "not_checked"), (None, "", "not_checked")],
+)
+def test_no_dead_letters_only_pass_if_the_queue_was_lately_read_to_its_end(
+    approved, catalog, oncall, minutes_since_reading, trouble, state
+):
+    now = timezone.now()
+    read_through_at = minutes_since_reading and now - timedelta(minutes=minutes_since_reading)
+    broker = letters.create_broker(catalog.environments["production"])
+    letters.create_source(approved, broker, by=oncall, looked_at=now, read_through_at=read_through_at, trouble=trouble)
+    assert check_release(approved, "production")["dead_letters"] == state
+    assert get_states(release_checks.check_retirement(approved))["dead_letters"] == state
