@@ -51,7 +51,11 @@ class LimitReached(PolicyError):
         self.retry_in_s = None if action == "reject_immediately" else retry_in_s
 
     def __reduce__(self) -> tuple[type, tuple[object, ...]]:
-        return type(self), (self.contract, self.limit, self.action, self.retry_in_s or 0.0, self._is_share)
+        arguments = (self.contract, self.limit, self.action, self.retry_in_s or 0.0)
+        if self._is_share:
+            return type(self), (*arguments, True)
+        # Older SDKs and their subclasses take no fifth argument.
+        return type(self), arguments
 
 
 class WaitTooLong(LimitReached, httpx.PoolTimeout, TimeoutError):
