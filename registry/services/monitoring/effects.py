@@ -28,8 +28,8 @@ def describe_opening(minutes: Sequence[Minute], *, is_open_everywhere: bool) -> 
             return (
                 f"{effect} Of {_describe_calls(newest)}, {newest.failed:,} failed and {newest.refused:,} were refused."
             )
-        successes = newest.attempted - newest.failed
-        return f"{effect} Of {_describe_calls(newest)}, {successes:,} had no error. {UNCOUNTED_ANSWERS}"
+        errorless_count = newest.attempted - newest.failed
+        return f"{effect} Of {_describe_calls(newest)}, {errorless_count:,} had no error. {UNCOUNTED_ANSWERS}"
     return effect
 
 
