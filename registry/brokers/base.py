@@ -246,6 +246,8 @@ class OutgoingMessage:
     partitioner: str = "murmur2"
     exchange: str = ""
     """The original RabbitMQ exchange, if it is known."""
+    is_key_a_queue: bool = False
+    """Whether the message's history has a RabbitMQ queue that is named like its routing key."""
     rejected_in: str = ""
     """The queue from which RabbitMQ itself moved the message to the dead letters."""
     expiries: tuple[tuple[str, int], ...] = ()

@@ -107,7 +107,7 @@ class RabbitMQ(Broker):
         self.largest_body_size = 1
         """The size of the largest body in the last batch from a queue."""
         self.management = Management(place.ask_management)
-        self.router = Router(place, self.management, cache(self._may_name_queue), cache(self._may_write))
+        self.router = Router(place, self.management, self._may_name_queue, cache(self._may_write))
         self.is_blocked = False
         self.awaits_confirmation = False
         self.connection = _build_connection(place)
@@ -364,7 +364,7 @@ class RabbitMQ(Broker):
             return SendOutcome(SendStatus.UNFIT, "Part of it could not be read, so it is not sent.")
         if _has_long_key(message):
             return SendOutcome(SendStatus.UNFIT, f"Its routing key has more than {MAX_KEY_SIZE} bytes.")
-        route = self.router.choose(message)
+        route = self.router.choose(message, is_sending=True)
         amqp_message = amqp_messages.build_message(message)
         if route.hidden_key:
             amqp_message.table += (("BCC", [route.hidden_key]),)

@@ -46,8 +46,9 @@ class Router:
     may_write: Callable[[str, str], bool]
     """Whether the registry's user may publish to an exchange with a key."""
     _traces: dict[object, RouteTrace] = field(default_factory=dict)
+    _is_queue_by_key: dict[str, bool] = field(default_factory=dict)
 
-    def choose(self, message: OutgoingMessage) -> Route:
+    def choose(self, message: OutgoingMessage, *, is_sending: bool = False) -> Route:
         queue, key = self.place.name, message.routing_key
         if self.place.kind == EXCHANGE:
             exchange, _, default_key = self.place.name.partition(":")
@@ -65,9 +66,17 @@ class Router:
             return Route(
                 "", queue, change=f"Its routing key becomes {queue}: Celery would read the original as a queue."
             )
-        if self.may_name_queue(key):
+        # Symfony Messenger and Laravel declare a wait queue at each retry, so one that is gone now can be back at once.
+        if message.is_key_a_queue or self._may_be_queue(key, is_sending=is_sending):
             return Route("", queue, change=f"Its routing key becomes {queue}: the original may name another queue.")
         return Route("", key, hidden_key=queue, change=change)
+
+    def _may_be_queue(self, key: str, *, is_sending: bool) -> bool:
+        """A "no" only holds for previews. A queue that is declared after it would get a copy of each message."""
+        last_answer = self._is_queue_by_key.get(key)
+        if last_answer is None or (is_sending and not last_answer):
+            self._is_queue_by_key[key] = self.may_name_queue(key)
+        return self._is_queue_by_key[key]
 
     def list_queues(self, message: OutgoingMessage, route: Route) -> list[str]:
         """Return the queues whose consumers the message is meant for, as far as they are known."""

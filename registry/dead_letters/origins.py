@@ -49,6 +49,7 @@ class Origin:
     destination: Destination | None = None
     """The destination that was chosen instead of the source's topic."""
     exchange: str = ""
+    is_key_a_queue: bool = False
     rejected_in: str = ""
     """See `brokers.OutgoingMessage`."""
 
@@ -134,7 +135,9 @@ def compare_origin(hops: Sequence[Hop], destination: Destination) -> Origin:
         origin = replace(origin, rejected_in=_find_rejecting_queue(hops))
         for hop in (*own_hops, *hops):
             if hop.routing_keys:
-                return replace(origin, routing_key=hop.routing_keys[0], exchange=hop.exchange or "")
+                key = hop.routing_keys[0]
+                is_key_a_queue = any(other.is_queue and other.name == key for other in hops)
+                return replace(origin, routing_key=key, exchange=hop.exchange or "", is_key_a_queue=is_key_a_queue)
         return origin
     partitions = (hop.partition for hop in own_hops if hop.partition is not None)
     return replace(origin, partition=next(partitions, None))

@@ -33,6 +33,11 @@ class Hop:
     topic: str = ""
     """The record's name for what the queue receives, if an SDK recorded its queue."""
 
+    @property
+    def is_queue(self) -> bool:
+        """Whether the name is certainly that of a RabbitMQ queue. A library's header may name a topic instead."""
+        return bool(self.name) and (self.exchange is not None or self.is_expiry or self.is_rejection)
+
 
 def _strip_host(address: str) -> str:
     return address.partition("@")[0]

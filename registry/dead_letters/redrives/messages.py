@@ -226,6 +226,7 @@ def build_original(
         partition=origin.partition if keeps_partition else None,
         partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,
         exchange=origin.exchange,
+        is_key_a_queue=origin.is_key_a_queue,
         rejected_in=origin.rejected_in,
         expiries=count_expiries(payload.headers),
     )
