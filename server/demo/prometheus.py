@@ -101,17 +101,23 @@ class DemoPrometheus:
         downloads = Downloads(self.registry_url, lambda: self.token)
         with alerting.run_receiver(self._log_notification) as receiver:
             while self.processes[-1].poll() is None:
-                # The console says that the rules are outdated, and why.
-                with suppress(SyncError, Failure, Unreachable):
-                    texts = {prometheus: downloads.fetch("prometheus-rules")}
-                    if alertmanager:
-                        routes = yaml.load(downloads.fetch("alertmanager"), yaml.CSafeLoader)
-                        config = alerting.build_alertmanager_config(routes, receiver, self.registry_url, self.token)
-                        texts[alertmanager] = json.dumps(config, ensure_ascii=False)
-                    install([Update(server, read_content(server.file), text) for server, text in texts.items()])
+                # Rules without an Alertmanager would alert nobody, which the console rightly calls a problem.
+                if alertmanager:
+                    self._load_alerts(prometheus, alertmanager, downloads, receiver)
                 if time.monotonic() >= read_at:
                     self.note = ""
                 time.sleep(LOAD_EVERY_S)
+
+    def _load_alerts(self, prometheus: Server, alertmanager: Server, downloads: Downloads, receiver: str) -> None:
+        # The console says that the rules are outdated, and why.
+        with suppress(SyncError, Failure, Unreachable):
+            routes = yaml.load(downloads.fetch("alertmanager"), yaml.CSafeLoader)
+            config = alerting.build_alertmanager_config(routes, receiver, self.registry_url, self.token)
+            texts = {
+                prometheus: downloads.fetch("prometheus-rules"),
+                alertmanager: json.dumps(config, ensure_ascii=False),
+            }
+            install([Update(server, read_content(server.file), text) for server, text in texts.items()])
 
     def _log_notification(self, notification: alerting.Notification) -> None:
         with (self.logs / "alerts.log").open("a", encoding="utf-8") as log:
