@@ -195,6 +195,9 @@ class Supervisor:
         load_shared_code(TASK_MODULES)
         for child in others:
             child.start()
+        if is_demo:
+            with step("Waiting for the demo's first calls"):
+                start_module("first-calls", ("server.demo.first_calls",), self.logs / "demo.log").wait()
 
     def add_worker(self, name: str, *arguments: str) -> None:
         log = self.logs / f"{name}.log"

@@ -24,6 +24,8 @@ class Caller:
         self.last_outcome = "None yet"
 
     def keep_calling(self, traffic: Traffic) -> None:
+        self.call("GET", traffic.integration)
+        self.integration.registry.report_soon()  # `make run` waits for it
         while True:
             interval_s = 60 / compute_rate(traffic, datetime.now(UTC))
             due_at = time.monotonic() + interval_s * random.uniform(0.7, 1.3)  # noqa: S311 - not all in step
