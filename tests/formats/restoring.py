@@ -17,7 +17,7 @@ SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
 """The public key that signed these databases. It is used for nothing else."""
 SECRET_KEY = "format-2"
 """The key that encrypted the dead letters of format 2 and later."""
-FORMATS = sorted(Path(__file__).parent.glob("*.sql.xz"))
+FORMATS = sorted(Path(__file__).parent.glob("*.sql.xz"), key=lambda dump: int(dump.name.partition(".")[0]))
 
 
 @contextmanager

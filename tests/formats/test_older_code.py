@@ -14,6 +14,7 @@ LAST_MIGRATIONS = {
     "0.7.0": "0125_causes_of_findings",
     "0.8.0": "0133_announced_obstacle",
     "0.9.0": "0149_search_seen_fields",
+    "0.10.0": "0159_drafts_aside",
 }
 COLUMNS = """
     SELECT table_name, column_name, is_nullable = 'YES', column_default IS NOT NULL OR is_generated <> 'NEVER'

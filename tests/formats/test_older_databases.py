@@ -12,6 +12,7 @@ two tokens, a withheld text and a merged team. Its open review belongs to a chan
 Format 7 is that database after its upgrade, with a day of calls, a token without a pin, and one pinned to 0.7.0.
 Format 8 is that database after its upgrade, with whole calls, calls without settings, and the event of a restore.
 Format 9 is that database after its upgrade, with counts of messages, a delivered file and a summary of its promises.
+Format 10 is that database after its upgrade, with stored conditions and a failed test that matches no scenario.
 """
 
 import lzma
@@ -127,6 +128,7 @@ def restored(request, migrate_dump):
         (FORMATS[6], "63 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
         (FORMATS[7], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
         (FORMATS[8], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+        (FORMATS[9], "65 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
     ],
     ids=FORMAT_NAMES,
     indirect=["restored"],
@@ -141,7 +143,7 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
 
 @pytest.mark.parametrize(
     ("restored", "version"),
-    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4", "1.4", "1.4"], strict=True)),
+    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4", "1.4", "1.4", "1.4"], strict=True)),
     ids=FORMAT_NAMES[1:],
     indirect=["restored"],
 )
@@ -221,4 +223,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 10)]
+    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 11)]

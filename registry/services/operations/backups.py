@@ -27,8 +27,9 @@ REMOVED_MIGRATIONS = {
     ("registry", "0001_squashed_0116_redrive_results"),
     ("registry", "0001_squashed_0125_causes_of_findings"),
     ("registry", "0001_squashed_0133_announced_obstacle"),
+    ("registry", "0001_squashed_0149_search_seen_fields"),
 }
-"""Databases of 0.2.0 to 0.9.0 still list these as applied."""
+"""Databases of 0.2.0 to 0.10.0 still list these as applied."""
 
 
 def write(folder: Path) -> dict[str, Any]:

@@ -12,13 +12,14 @@ from typing import Any
 
 from server.launching.programs import ensure_programs
 from server.places import PROJECT
+from tests.released.versions import parse_version
 
 FOLDER = Path(__file__).parent
 ENDING = ".json.xz"
 
 
 def list_releases() -> list[str]:
-    return sorted(file.name.removesuffix(ENDING) for file in FOLDER.glob(f"*{ENDING}"))
+    return sorted((file.name.removesuffix(ENDING) for file in FOLDER.glob(f"*{ENDING}")), key=parse_version)
 
 
 def load_recording(release: str) -> dict[str, Any]:

@@ -17,6 +17,7 @@ COMMITS = {
     "0.7.0": "db38265",
     "0.8.0": "7daa370",
     "0.9.0": "b555312",
+    "0.10.0": "df321b2",
 }
 TODAY = "today"
 PROGRAMS = Path(__file__).parent / "programs"

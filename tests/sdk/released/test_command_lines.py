@@ -65,7 +65,7 @@ def test_force_submits_a_colleagues_draft_where_there_is_no_take_over(run, colle
     assert Review.objects.open().get().version == "1.1"
 
 
-@pytest.mark.parametrize("release", ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", TODAY])
+@pytest.mark.parametrize("release", ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", TODAY])
 def test_only_take_over_submits_a_colleagues_draft(run, colleagues_draft):
     assert "so it is not submitted" in run(f"{APPLY} --force")
     assert not Review.objects.open().exists()

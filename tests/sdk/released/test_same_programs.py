@@ -64,7 +64,7 @@ def describe_difference(released, current):
 @pytest.mark.parametrize("language", ["python", "node", "java"])
 @pytest.mark.parametrize(
     ("release", "options"),
-    [("0.3.0", ["as-0.3.0"]), ("0.4.0", []), ("0.5.0", []), ("0.6.0", []), ("0.7.0", []), ("0.8.0", []), ("0.9.0", [])],
+    [("0.3.0", ["as-0.3.0"]), *((release, []) for release in COMMITS if release != "0.3.0")],
     ids=COMMITS,
 )
 def test_a_program_differs_only_as_the_page_on_upgrading_says(build_command, language, release, options):
