@@ -1,5 +1,6 @@
 """Finds the contracts whose pattern fits the name of a real file, which has a date or a number in it."""
 
+import logging
 import re
 from fnmatch import fnmatchcase
 from typing import NamedTuple
@@ -10,6 +11,8 @@ from registry.design.definitions import files
 from registry.models import SearchEntry
 from registry.search import words
 from registry.search.question import MAX_WORDS
+
+log = logging.getLogger(__name__)
 
 CANDIDATES_PER_WORD = 200
 _LETTERS = re.compile(r"[^\W\d_]+")
@@ -30,14 +33,23 @@ def find_patterns(path: str) -> list[FittingPattern]:
         return []
     fitting = []
     for entry in _load_candidates(name):
-        for label, anchor, text in entry.lines:
-            if (
-                anchor.endswith("-files")
-                and _count_fixed(text)
-                and fnmatchcase(name.lower(), files.read(text).glob.lower())
-            ):
-                fitting.append(FittingPattern(entry, label, anchor, text))
+        try:
+            fitting += _list_fitting_patterns(entry, name)
+        except Exception:
+            log.exception("Search entry %s can't be read, and was left out", entry.pk)
     return sorted(fitting, key=lambda fit: (-_count_fixed(fit.pattern), fit.entry.pk))
+
+
+def _list_fitting_patterns(entry: SearchEntry, name: str) -> list[FittingPattern]:
+    fitting = []
+    for label, anchor, text in entry.lines:
+        if (
+            anchor.endswith("-files")
+            and _count_fixed(text)
+            and fnmatchcase(name.lower(), files.read(text).glob.lower())
+        ):
+            fitting.append(FittingPattern(entry, label, anchor, text))
+    return fitting
 
 
 def _count_fixed(pattern: str) -> int:

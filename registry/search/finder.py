@@ -3,6 +3,7 @@ may see.
 """
 
 import json
+import logging
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -23,6 +24,8 @@ from registry.models.authoring.search import SAMPLE_STEP
 from registry.search import file_names, fragments, words
 from registry.search.fragments import Marked
 from registry.search.question import KINDS, SearchQuery, Term
+
+log = logging.getLogger(__name__)
 
 ENTRY_KINDS = tuple(list(KINDS)[: list(KINDS).index("tag")])
 """The kinds that are found by their words in the table of entries. The others have separate queries."""
@@ -79,21 +82,26 @@ ORDER BY asked.place, best.is_over NULLS FIRST, best.tier, best.rank DESC, best.
 # PostgreSQL only uses the index of a kind if the statement names the kind. A query without words matches all its rows.
 OF_KIND = """
 SELECT id, integration_id, title, vector FROM registry_searchentry
-WHERE asked.kind = '{kind}' AND kind = '{kind}' {outside_sample}
+WHERE asked.kind = '{kind}' AND kind = '{kind}' {outside_sample} {in_order}
     AND vector @@ CASE WHEN querytree(words) IN ('', 'T') THEN '@in={kind}'::tsquery && words ELSE words END
 """
 # An index collects all matches before it returns the first. If the sample has enough, the others are never collected.
 OF_SAMPLE = """
 SELECT id, integration_id, title, vector FROM registry_searchentry
-WHERE id %% {step} = 0 AND vector @@ (('@in=' || asked.kind)::tsquery && words)
+WHERE id %% {step} = 0 AND vector @@ (('@in=' || asked.kind)::tsquery && words) {in_order}
 """
 # An external user sees few entries. Checking each of them is faster than reading everyone's matches from an index.
 VISIBLE = """
 WITH visible AS MATERIALIZED (
-    SELECT id, integration_id, kind, title, vector FROM registry_searchentry
+    SELECT id, integration_id, kind, title, vector, word_order FROM registry_searchentry
     WHERE integration_id = ANY (ARRAY(SELECT id FROM registry_integration)) OR integration_id IS NULL
 )"""
-OF_VISIBLE = "SELECT * FROM visible WHERE kind = asked.kind AND (numnode(words) = 0 OR vector @@ words)"
+OF_VISIBLE = "SELECT * FROM visible WHERE kind = asked.kind AND (numnode(words) = 0 OR vector @@ words) {in_order}"
+# The index finds a long entry that has the words of a phrase in any order.
+IN_ORDER = """
+AND (word_order = '' OR NOT vector @@ '@long'::tsquery
+    OR (word_order ~ ALL (%(phrases)s::text[]) AND NOT word_order ~ ANY (%(excluded_phrases)s::text[])))
+"""
 
 COMPLETIONS = """
 SELECT asked.text, near.text
@@ -219,6 +227,8 @@ def _search_entries(question: SearchQuery, limit: int) -> list[Group]:
         return []
     params = {
         **_build_tsqueries(question, _find_completions(question)),
+        "phrases": _build_phrase_patterns(question.terms, with_context=len(question.terms) > 1),
+        "excluded_phrases": _build_phrase_patterns(question.without, with_context=True),
         "kinds": kinds,
         "most": MAX_RANKED,
         "shown": limit,
@@ -228,22 +238,34 @@ def _search_entries(question: SearchQuery, limit: int) -> list[Group]:
         all_rows = cursor.fetchall()
     groups = []
     for (kind, count), rows in groupby(all_rows, key=itemgetter(0, 1)):
-        best, *others = rows
-        hits = [_build_hit(question.terms, kind, *row) for _, _, _, *row in (best, *others)]
-        groups.append((best[2] == EXACT, Group(kind, hits, count, count >= MAX_RANKED)))
+        entries = list(rows)
+        hits = _build_hits(question.terms, kind, [entry[3:] for entry in entries])
+        if hits:
+            group = Group(kind, hits, count - (len(entries) - len(hits)), count >= MAX_RANKED)
+            groups.append((entries[0][2] == EXACT, group))
     # Groups with an exact match of the name come first.
     return [group for _, group in sorted(groups, key=itemgetter(0), reverse=True)]
 
 
 def _build_sql(kinds: list[str], question: SearchQuery) -> str:
+    has_phrase = any(term.is_phrase for term in (*question.terms, *question.without))
+    in_order = IN_ORDER if has_phrase else ""
     if get_restricted_user():
-        return VISIBLE + ENTRIES.format(of_each_kind=OF_VISIBLE)
+        return VISIBLE + ENTRIES.format(of_each_kind=OF_VISIBLE.format(in_order=in_order))
     # Several words rarely have enough matches in the sample, so that it would only add to the cost.
     is_sampled = sum(len(term.words) for term in question.terms) <= 1
-    parts = [OF_SAMPLE.format(step=SAMPLE_STEP)] if is_sampled else []
+    parts = [OF_SAMPLE.format(step=SAMPLE_STEP, in_order=in_order)] if is_sampled else []
     outside_sample = f"AND id %% {SAMPLE_STEP} <> 0" if is_sampled else ""
-    parts += [OF_KIND.format(kind=kind, outside_sample=outside_sample) for kind in kinds]
+    parts += [OF_KIND.format(kind=kind, outside_sample=outside_sample, in_order=in_order) for kind in kinds]
     return ENTRIES.format(of_each_kind="UNION ALL".join(parts))
+
+
+def _build_phrase_patterns(terms: Sequence[Term], *, with_context: bool) -> list[str]:
+    return [
+        words.build_phrase_pattern(term.words, is_exact=term.is_exact, with_context=with_context)
+        for term in terms
+        if term.is_phrase
+    ]
 
 
 def _find_completions(question: SearchQuery) -> Words:
@@ -263,9 +285,9 @@ def _build_tsqueries(question: SearchQuery, completions: Words) -> dict[str, Any
     terms = question.terms
     filters = [question.format_mark(mark) for mark in question.marks]
     filters += [f"!{question.format_mark(mark)}" for mark in question.without_marks]
-    filters += [f"!{_format_term_anywhere(term, {})}" for term in question.without]
+    filters += [f"!({_format_term(term, {})} | {_format_term(term, {}, '~')})" for term in question.without]
     all_terms = [_format_term_anywhere(term, completions) for term in terms] if len(terms) > 1 else []
-    any_term = [f"({' | '.join(_format_term(term, completions) for term in terms)})"] if terms else []
+    any_term = [f"({' | '.join(_format_term_in_piece(term, completions) for term in terms)})"] if terms else []
     full_title = " ".join(word for term in terms for word in term.words)[: words.MAX_TITLE_LENGTH]
     return {
         "exact": " & ".join([f"'={full_title}'", *filters]),
@@ -279,7 +301,15 @@ def _build_tsqueries(question: SearchQuery, completions: Words) -> dict[str, Any
 
 def _format_term_anywhere(term: Term, completions: Words) -> str:
     """Match a term in the piece itself or in the name of its integration."""
-    return f"({_format_term(term, completions)} | {_format_term(term, completions, '~')})"
+    return f"({_format_term_in_piece(term, completions)} | {_format_term(term, completions, '~')})"
+
+
+def _format_term_in_piece(term: Term, completions: Words) -> str:
+    phrase = _format_term(term, completions)
+    if not term.is_phrase:
+        return phrase
+    in_any_order = phrase.replace("<->", "&")
+    return f"({phrase} | {words.LONG_MARK} & {in_any_order})"
 
 
 def _format_term(term: Term, completions: Words, prefix: str = "") -> str:
@@ -293,6 +323,16 @@ def _format_phrase(reading: Sequence[str], prefix: str, completions: Words, is_e
     wildcard = "" if is_exact or last.isalpha() else ":*"
     end = " | ".join([f"'{prefix}{word}'{wildcard}" for word in ends] + ([] if first else [f"'{prefix}+{last}'"]))
     return " <-> ".join([*(f"'{prefix}{word}'" for word in first), f"({end})"])
+
+
+def _build_hits(terms: Sequence[Term], kind: str, entries: list[tuple[Any, ...]]) -> list[Hit]:
+    hits = []
+    for pointer, title, anchor, lines, slug, *columns in entries:
+        try:
+            hits.append(_build_hit(terms, kind, pointer, title, anchor, lines, slug, *columns))
+        except Exception:
+            log.exception("A search entry of %s can't be read, and was left out", slug or "the catalog")
+    return hits
 
 
 def _build_hit(

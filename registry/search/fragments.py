@@ -1,8 +1,8 @@
 """Selects the part of a text that matches a query, and marks the matches. No I/O."""
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import islice
 
 from registry.search import words
 from registry.search.question import Term
@@ -10,7 +10,11 @@ from registry.search.question import Term
 WIDTH = 160
 BEFORE = 50
 """The number of characters shown before the first match."""
-MAX_CHUNKS = 4_000
+PASSAGE_LENGTH = 4_000
+"""A long text is read in passages, and only those that may have a term."""
+OVERLAP = 1_000
+"""How far a passage reaches into the next one, so that it has the whole of a phrase."""
+_WORD_BORDER = re.compile(r"[^\w.-]")
 
 Marked = list[tuple[str, bool]]
 """Consecutive parts of a text, each with whether it is a match."""
@@ -26,8 +30,33 @@ class Match:
 
 
 def match(text: str, terms: Sequence[Term]) -> Match:
-    """Find the terms in a plain text."""
-    chunks = list(islice(words.iter_chunks(text), MAX_CHUNKS))
+    """Find the terms in a plain text. In a long one, find each term only in the first passage that has it."""
+    spans: set[tuple[int, int]] = set()
+    matched_terms: set[str] = set()
+    for start in range(0, len(text), PASSAGE_LENGTH):
+        offset = _find_word_border(text, start) if start else 0
+        passage = text[offset : _find_word_border(text, start + PASSAGE_LENGTH + OVERLAP)]
+        letters = words.fold_text(passage)
+        wanted_terms = [term for term in terms if term.text not in matched_terms and _may_occur(term, letters)]
+        if wanted_terms:
+            passage_match = _match_passage(passage, wanted_terms)
+            spans.update((offset + first, offset + last) for first, last in passage_match.spans)
+            matched_terms |= passage_match.terms
+    return Match(tuple(sorted(spans)), frozenset(matched_terms))
+
+
+def _find_word_border(text: str, position: int) -> int:
+    """Return the next position that cuts no word. Some scripts have none."""
+    border = _WORD_BORDER.search(text, position, position + OVERLAP // 2)
+    return border.start() if border else position
+
+
+def _may_occur(term: Term, letters: str) -> bool:
+    return any(all(word in letters for word in reading) for reading in term.readings)
+
+
+def _match_passage(text: str, terms: Sequence[Term]) -> Match:
+    chunks = list(words.iter_chunks(text))
     text_words = [word for chunk in chunks for word in chunk.words]
     joined_words = [
         words.Word(chunk.joined, chunk.words[0].start, chunk.words[-1].end) for chunk in chunks if chunk.joined

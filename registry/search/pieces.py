@@ -4,7 +4,6 @@ section.
 
 import hashlib
 import json
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache
@@ -27,11 +26,10 @@ from registry.design.record.websockets import CONNECTION_FIELDS, Frame
 from registry.design.untrusted import parse_untrusted
 from registry.design.untrusted.json_comments import blank_comments
 from registry.design.writing.places import RecordNode
-from registry.search import words
+from registry.search import note_text, words
 
 MAX_LINE_LENGTH = 20_000
 MAX_CODE_LENGTH = 6_000
-MAX_NOTE_WORDS = 1_000
 MAX_NAMES = 400
 """The maximum number of names and descriptions of one schema that are indexed."""
 MAX_PIECES = 2_000
@@ -72,7 +70,6 @@ FIELD_ANCHORS = {
     "schedule": "{}-files",
 }
 """Where a result leads instead of to its place's own anchor. {} stands for the anchor of the part around it."""
-_MARKUP = re.compile(r"[#*|`\\]+|-{3,}")
 _SCHEMA_TEXTS = ("title", "description")
 
 
@@ -112,6 +109,7 @@ class Row:
     anchor: str
     lines: list[list[str]]
     vector: str
+    word_order: str
     digest: str
 
 
@@ -161,7 +159,8 @@ def build_row(piece: Piece, *, context: str = "", marks: Iterable[str] = ()) -> 
     lines = [[line.label, line.anchor, line.text] for line in piece.lines]
     serialized = json.dumps([piece.kind, piece.title, piece.anchor, lines, vector], ensure_ascii=False).encode()
     digest = hashlib.blake2b(serialized, digest_size=8).hexdigest()
-    return Row(piece.kind, piece.pointer, piece.title, piece.anchor, lines, vector, digest)
+    word_order = words.build_word_order([piece.title, *piece.texts], context) if words.LONG_MARK in vector else ""
+    return Row(piece.kind, piece.pointer, piece.title, piece.anchor, lines, vector, word_order, digest)
 
 
 def iter_pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
@@ -206,23 +205,7 @@ def _read_field(place: RecordNode, anchor: str, parent: Piece) -> list[Piece]:
             piece = Piece(kind, row.pointer, _build_title(part), row.anchor or anchor)
             pieces.append(piece)
         pieces += _read_part(row, row.anchor or anchor, piece)
-        pieces += _split_long_note(piece) if isinstance(part, Note) else []
     return pieces
-
-
-def _split_long_note(note: Piece) -> list[Piece]:
-    """Move the text beyond what one entry can index into further pieces, and return those."""
-    if not note.lines:
-        return []
-    line = note.lines[-1]
-    note_words = line.text.split()
-    starts = range(0, len(note_words), MAX_NOTE_WORDS)
-    lines = [Line(line.label, line.anchor, " ".join(note_words[start : start + MAX_NOTE_WORDS])) for start in starts]
-    note.lines[-1:] = lines[:1]
-    return [
-        Piece(note.kind, f"{note.pointer}#{number}", note.title, note.anchor, [continuation])
-        for number, continuation in enumerate(lines[1:], 2)
-    ]
 
 
 def _read_part(place: RecordNode, anchor: str, parent: Piece) -> list[Piece]:
@@ -276,7 +259,7 @@ def _build_line(part: Part, name: str, anchor: str, text: str) -> Line:
     if language == "json":
         return Line(label, anchor, extract_json_words(text, is_schema=name.endswith("schema")))
     if language == "markdown":
-        return Line(label, anchor, " ".join(_MARKUP.sub(" ", text).split()))
+        return Line(label, anchor, note_text.extract(text))
     if language:
         return Line(label, anchor, " ".join(text.split())[:MAX_CODE_LENGTH])
     if spec.choices:

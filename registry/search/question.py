@@ -60,6 +60,10 @@ class Term:
     def words(self) -> tuple[str, ...]:
         return self.readings[0]
 
+    @property
+    def is_phrase(self) -> bool:
+        return len(self.words) > 1
+
 
 @dataclass(frozen=True, slots=True)
 class SearchQuery:

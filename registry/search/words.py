@@ -5,6 +5,9 @@ The words of a piece are stored as the text of a PostgreSQL tsvector. A characte
 so that a search only needs the index: `^word` is in the title, `~word` in the integration's name, `+word` is an
 identifier without separators, `=all words` is the complete title, and `@name=value` is a mark such as `@in=contract`.
 Words only contain letters and digits, so no text can imitate these characters.
+
+A tsvector has room for few positions. A long piece therefore has all its words, but only some of their positions. It
+has the mark `@long`, and its phrases are compared with its word order, which is stored as plain text.
 """
 
 import re
@@ -16,9 +19,12 @@ from functools import lru_cache
 MAX_WORD_LENGTH = 60
 MAX_JOINED_LENGTH = 40
 MAX_TITLE_LENGTH = 200
-MAX_WORDS = 4_000
+LAST_POSITION = 4_000
 MAX_POSITIONS = 20
 """The maximum number of stored positions of a word in one piece."""
+MAX_VECTOR_BYTES = 800_000
+"""The maximum size of the different words of one piece. PostgreSQL refuses a tsvector of a megabyte."""
+LONG_MARK = "'@long'"
 GAP = 10
 """The distance between the positions of two texts, so that no phrase matches across them."""
 
@@ -29,7 +35,8 @@ _WORD = re.compile(rf"(?:[^\W_]|[{_MARKS}])+")
 _RUN = rf"(?:[^\W_{_IDEOGRAPHS}]|[{_MARKS}])+"
 _CHUNK = re.compile(rf"[{_IDEOGRAPHS}]|{_RUN}(?:[-._]+{_RUN})*")
 _HUMP = re.compile(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
-_DICTIONARY_WORD = re.compile(r"'([^\W\d_]{2,30})':")
+_NO_LETTERS = re.compile(r"[\W_]+")
+_DICTIONARY_WORD = re.compile(r"'([^\W\d_]{2,30})'")
 _LETTERS = str.maketrans({"ø": "o", "đ": "d", "ð": "d", "ł": "l", "þ": "th", "æ": "ae", "œ": "oe", "ı": "i"})
 
 
@@ -98,10 +105,14 @@ def _split_chunk(chunk: str) -> Iterator[tuple[str, int, int]]:
 @lru_cache(maxsize=50_000)
 def fold(word: str) -> str:
     """Return a word in lower case and without accents."""
-    if not word.isascii():
-        decomposed = unicodedata.normalize("NFKD", word.casefold().translate(_LETTERS))
-        word = "".join(char for char in decomposed if char.isalnum())
-    return word.lower()[:MAX_WORD_LENGTH]
+    return fold_text(word)[:MAX_WORD_LENGTH]
+
+
+def fold_text(text: str) -> str:
+    """Return only the letters and digits of a text, in lower case and without accents."""
+    if not text.isascii():
+        text = unicodedata.normalize("NFKD", text.casefold().translate(_LETTERS))
+    return _NO_LETTERS.sub("", text).lower()
 
 
 def extract_dictionary_words(vector: str) -> list[str]:
@@ -117,9 +128,23 @@ def build_vector(title: str, texts: Iterable[str], *, context: str = "", marks: 
     title_words = builder.add_text(title, weight="A", prefixes=("", "^"))
     for text in texts:
         builder.add_text(text)
-    builder.add_text(context, prefixes=("~",))
+    builder.add_context(context)
     exact = [f"={' '.join(title_words)[:MAX_TITLE_LENGTH]}"] if title_words else []
     return " ".join([*builder.format_lexemes(), *(f"'{lexeme}'" for lexeme in (*exact, *marks))])
+
+
+def build_word_order(texts: Iterable[str], context: str) -> str:
+    """Return a line for each text, in which each word stands between spaces."""
+    lines = [" ".join(tokenize(text)) for text in texts]
+    lines.append(" ".join(f"~{word}" for word in tokenize(context)))
+    return "\n".join(f" {line} " for line in lines)
+
+
+def build_phrase_pattern(phrase: Iterable[str], *, is_exact: bool, with_context: bool) -> str:
+    """Return a regular expression that finds a phrase in a word order."""
+    separator = " ~?" if with_context else " "
+    pattern = separator + separator.join(phrase)
+    return f"{pattern} " if is_exact else pattern
 
 
 class _VectorBuilder:
@@ -128,29 +153,46 @@ class _VectorBuilder:
     def __init__(self) -> None:
         self.places: dict[str, list[str]] = {}
         self.at = 0
+        self.size = 0
+        self.is_long = False
 
     def add_text(self, text: str, *, weight: str = "", prefixes: tuple[str, ...] = ("",)) -> list[str]:
         """Add the words of a text with each of the signs, and return them."""
         all_words: list[str] = []
         for chunk in _CHUNK.findall(normalize(text)):
-            if self.at > MAX_WORDS:
-                break
             chunk_words, joined = _fold_chunk(chunk)
             for position, word in enumerate(chunk_words, start=self.at + 1):
-                self._add_word(word, f"{position}{weight}", prefixes)
+                for prefix in prefixes:
+                    self._add_word(prefix + word, position, weight)
             if joined:
-                # The whole identifier has the position of its first word.
-                self._add_word(f"+{joined}", f"{self.at + 1}{weight}", prefixes)
+                for prefix in prefixes:
+                    # The whole identifier has the position of its first word.
+                    self._add_word(f"{prefix}+{joined}", self.at + 1, weight)
             self.at += len(chunk_words)
             all_words += chunk_words
         self.at += GAP
         return all_words
 
-    def _add_word(self, word: str, position: str, prefixes: tuple[str, ...]) -> None:
-        for prefix in prefixes:
-            positions = self.places.setdefault(prefix + word, [])
-            if len(positions) < MAX_POSITIONS:
-                positions.append(position)
+    def add_context(self, context: str) -> None:
+        """Add the name of the integration, also to a piece that is full."""
+        if self.is_long:
+            self.at = self.size = 0
+        self.add_text(context, prefixes=("~",))
+
+    def _add_word(self, word: str, position: int, weight: str) -> None:
+        if word not in self.places:
+            if self.size > MAX_VECTOR_BYTES:
+                self.is_long = True
+                return
+            self.size += len(word.encode())
+            self.places[word] = []
+        if position <= LAST_POSITION and len(self.places[word]) < MAX_POSITIONS:
+            self.places[word].append(f"{position}{weight}")
+        else:
+            self.is_long = True
 
     def format_lexemes(self) -> list[str]:
-        return [f"'{word}':{','.join(positions)}" for word, positions in self.places.items()]
+        lexemes = []
+        for word, positions in self.places.items():
+            lexemes.append(f"'{word}':{','.join(positions)}" if positions else f"'{word}'")
+        return [*lexemes, LONG_MARK] if self.is_long else lexemes

@@ -14,7 +14,7 @@ from registry.search import pieces, words
 from registry.search.pieces import Row
 from registry.services import locks
 
-COLUMNS = ("kind", "title", "anchor", "lines", "vector", "digest")
+COLUMNS = ("kind", "title", "anchor", "lines", "vector", "word_order", "digest")
 
 # There is no unique constraint on words, so that transactions that add the same new word don't block each other.
 INSERT_WORDS = """
@@ -26,6 +26,9 @@ WHERE NOT EXISTS (SELECT FROM registry_searchword WHERE text = word)
 
 def rewrite(integration: Integration, record: DesignRecord, involvements: Iterable[IndexedSystem]) -> None:
     """Update the search entries of an integration from its newest record."""
+    if integration.state == Integration.State.RETIRED:
+        for withheld in withholding.list_texts():
+            record = secret_text.change_texts(record, partial(withheld.replace, marker=withheld.short_marker))
     handovers = integration.handovers.filter(system_slug__in=[party.system or "" for party in record.parties])
     new_teams = sorted(handovers.values_list("team_slug", flat=True))
     systems = {row.system for row in involvements if is_slug(row.system)}
@@ -39,11 +42,14 @@ def renew(key: int) -> None:
     assert integration.current is not None
     # Forget the digests, which are also right for a damaged entry and for one whose words are missing.
     SearchEntry.objects.filter(integration=integration).update(digest="")
-    record = integration.current.record
-    if integration.state == Integration.State.RETIRED:
-        for withheld in withholding.list_texts():
-            record = secret_text.change_texts(record, partial(withheld.replace, marker=withheld.short_marker))
-    rewrite(integration, record, integration.current.indexed_systems.all())
+    rewrite(integration, integration.current.record, integration.current.indexed_systems.all())
+
+
+def renew_outdated() -> None:
+    """Write the entries again whose digest a migration has removed."""
+    outdated = SearchEntry.objects.filter(digest="", integration__current__isnull=False)
+    for key in sorted(set(outdated.values_list("integration", flat=True))):
+        renew(key)
 
 
 def build_system_row(system: System) -> Row:

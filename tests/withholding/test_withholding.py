@@ -23,7 +23,7 @@ from registry.formats.evidence import check
 from registry.models import ChangeSet, Environment, Event, Integration, OutboxMessage, Review, System, Withholding
 from registry.services import outbox
 from registry.services.accounts import tokens
-from registry.services.authoring import attachments, descriptions, lifecycle, revisions, uploads
+from registry.services.authoring import attachments, descriptions, lifecycle, rechecks, revisions, uploads
 from registry.services.review import submitting, threads
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -192,6 +192,9 @@ def test_a_retired_integration_is_no_longer_found_by_it(approved, ada):
     lifecycle.retire(approved, by=approved.created_by, reason="Replaced")
     url = f'/api/v1/search?q="{approved.purpose[:30].rpartition(" ")[0]}"'
     row = acts.withhold(approved.purpose, reason=REASON, by=ada)
+    assert SLUG not in read_answer(sign_in(ada).get(url))
+    rechecks.request([approved.pk])
+    assert rechecks.recheck() == 1
     assert SLUG not in read_answer(sign_in(ada).get(url))
     acts.reverse(row, reason="Harmless", by=ada)
     assert SLUG in read_answer(sign_in(ada).get(url))

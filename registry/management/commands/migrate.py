@@ -6,7 +6,7 @@ from django.core.management.commands import migrate
 from django.db import connection
 from django.db.migrations.executor import MigrationExecutor
 
-from registry.services import system_index
+from registry.services import search_entries, system_index
 
 
 class Command(migrate.Command):
@@ -17,3 +17,4 @@ class Command(migrate.Command):
         executor = MigrationExecutor(connection)
         if not executor.migration_plan(executor.loader.graph.leaf_nodes()):
             system_index.add_missing()
+            search_entries.renew_outdated()

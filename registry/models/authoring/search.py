@@ -41,6 +41,8 @@ class SearchEntry(models.Model):
     anchor = models.TextField(blank=True)
     lines = models.JSONField()
     vector = SearchVectorField()
+    # Only for an entry whose vector lacks positions: see registry.search.words.
+    word_order = models.TextField(blank=True, db_default="", default="")
     digest = models.CharField(max_length=16)
 
     class Meta:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry.models import Event, Integration, Person, Release, Revision
+from registry.models import Event, Integration, Person, Release, Revision, SearchEntry
 from registry.search import finder, question
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.support import origin
@@ -223,6 +223,20 @@ def test_slow_search_times_out(integration: Integration, ann: Person, monkeypatc
     monkeypatch.setattr(finder, "ENTRIES", f"SELECT pg_sleep(5), %(kinds)s; {finder.ENTRIES}".partition(";")[0])
     assert search("payments", ann) == finder.SearchResults(question.parse("payments"), took_too_long=True)
     assert Integration.objects.count() == 1
+
+
+@pytest.mark.parametrize("damage", [{"pointer": "contracts[payments-api]#2"}, {"lines": [["Text"]]}, {"lines": 7}])
+def test_a_bad_entry_is_logged_and_left_out(ledger: Integration, ann: Person, damage: Any, caplog: Any) -> None:
+    others = [hit for hit in list_hits("payments", ann) if hit != "contract payments-api"]
+    SearchEntry.objects.filter(kind="contract").update(**damage)
+    assert list_hits("payments", ann) == others
+    assert "A search entry of orders-to-payments can't be read" in caplog.text
+
+
+def test_a_bad_entry_fails_no_search_for_a_file_name(ledger: Integration, ann: Person, caplog: Any) -> None:
+    SearchEntry.objects.filter(kind="contract").update(lines=[["Text"]], vector="'file':1")
+    assert list_hits("payments.events.dlq", ann) == ["topic payments.events"]
+    assert "can't be read, and was left out" in caplog.text
 
 
 HOSTILE = [

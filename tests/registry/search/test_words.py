@@ -44,10 +44,9 @@ def test_text_cannot_inject_vector_syntax(title: str, texts: list[str]) -> None:
     assert vector.count("'") % 2 == 0
 
 
-def test_a_long_text_is_found_by_its_beginning_only() -> None:
-    vector = words.build_vector("", [" ".join(f"w{n}" for n in range(10_000))])
-    assert "'w3000':" in vector
-    assert "'w9000':" not in vector
+def test_a_long_text_has_all_words_but_only_the_first_positions() -> None:
+    vector = words.build_vector("", [" ".join(f"w{n}" for n in range(10_000))], context="Orders")
+    assert {"'w3000':3011", "'w9000'", "'~orders':1", "'@long'"} <= set(vector.split())
 
 
 def test_known_words_contain_only_letters() -> None:

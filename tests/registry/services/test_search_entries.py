@@ -90,6 +90,7 @@ DAMAGES = {
     "anchor": lambda: SearchEntry.objects.update(anchor="wrong"),
     "lines": lambda: SearchEntry.objects.update(lines=[]),
     "vector": lambda: SearchEntry.objects.update(vector=""),
+    "word order": lambda: SearchEntry.objects.update(word_order="wrong"),
     "digest": lambda: SearchEntry.objects.update(digest=""),
 }
 
