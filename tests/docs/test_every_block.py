@@ -10,7 +10,7 @@ TESTED_ELSEWHERE = {
     "tests/api/live/envoy.py": [find_block("services/envoy.md")],
     "tests/api/test_service_developer.py": [find_block("services/rest.md", "def follow(")],
     "tests/registry/formats/exporters/test_pact.py": [find_block("services/test.md", "Verifier")],
-    "tests/sdk/graphql/test_stock_clients.py": [block for block in BLOCKS if block.page == "services/graphql.md"],
+    "tests/sdk/graphql/test_stock_clients.py": [block for block in BLOCKS if block.page == "design/graphql.md"],
     "tests/sdk/test_installing.py": [block for block in BLOCKS if block.page == "services/install.md"],
     "tests/sdk/test_kubernetes.py": [find_block("services/kubernetes.md", "kind: Pod")],
     "tests/sdk/pasted_consumers/test_celery.py": [find_block("services/consume.md")],

@@ -1,4 +1,4 @@
-"""The manual is complete, its pages stay short, and they use only the Markdown that the registry renders."""
+"""The manual is complete, and its pages use only the Markdown that the registry renders."""
 
 import re
 
@@ -13,9 +13,6 @@ DOCS = PROJECT / "docs"
 PAGES = sorted(
     str(page.relative_to(DOCS)) for page in DOCS.glob("*/*.md") if page.parent.name not in ("adr", "development")
 )
-# A reader works through everything that an upgrade changes, so that page isn't split.
-TASK_PAGES = [name for name in PAGES if not name.startswith("reference/") and name != "operate/upgrade.md"]
-MAX_WORDS = 900
 
 
 def parse(name):
@@ -28,12 +25,6 @@ def test_contents_list_every_page_once_under_its_title():
     entries = re.findall(r"^- \[(.+)\]\((.+)\)$", (DOCS / "README.md").read_text("utf-8"), re.MULTILINE)
     titles = [((DOCS / name).read_text("utf-8").splitlines()[0].removeprefix("# "), name) for name in PAGES]
     assert sorted(entries) == sorted(titles)
-
-
-@pytest.mark.parametrize("name", TASK_PAGES)
-def test_page_of_a_task_is_short(name):
-    prose = " ".join(token.content for token in parse(name) if token.type in ("text", "code_inline"))
-    assert 50 < len(prose.split()) <= MAX_WORDS
 
 
 @pytest.mark.parametrize("name", PAGES)

@@ -23,8 +23,7 @@ TELEMETRY = {"http": "HTTP telemetry", "grpc": "gRPC telemetry"}
 
 
 def read_table():
-    page = (PROJECT / "docs/reference/protocols.md").read_text("utf-8")
-    page = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", page)
+    page = (PROJECT / "docs/design/record.md").read_text("utf-8")
     return {name: cells.split(" | ") for name, cells in re.findall(r"^\| `(\w+)` \| (.*) \|$", page, re.MULTILINE)}
 
 

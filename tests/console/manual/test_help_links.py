@@ -39,7 +39,7 @@ def test_every_target_is_served_with_its_anchor(client):
     [
         ("/", "/manual/review/inbox/"),
         ("/integrations/orders-to-payments/design/", "/manual/design/write/"),
-        ("/landscape/", "/manual/design/search/#use-the-map"),
+        ("/landscape/", "/manual/design/search/#see-what-depends-on-a-system"),
         ("/nowhere/", "/manual/"),
     ],
 )

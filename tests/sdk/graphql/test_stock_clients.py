@@ -38,7 +38,7 @@ def settings():
 
 def send_with_gql(settings, url):
     names = {"integration": OfflineRegistry({"orders": settings}, mode="signed").integration("orders"), "url": url}
-    exec(find_block("services/graphql.md", "from gql").text, names)
+    exec(find_block("design/graphql.md", "from gql").text, names)
     messages = []
     for document in DOCUMENTS:
         with pytest.raises(TransportError) as raised:
@@ -48,7 +48,7 @@ def send_with_gql(settings, url):
 
 
 def send_with_node(settings, url, library):
-    program = NODE_PROGRAM % find_block("services/graphql.md", "ApolloClient").text
+    program = NODE_PROGRAM % find_block("design/graphql.md", "ApolloClient").text
     trial = json.dumps({"url": url, "settings": settings, "documents": DOCUMENTS, "library": library})
     command = ["node", "--input-type=module", "--eval", program]
     return run_command(command, install_node_packages().parent, TRIAL=trial).splitlines()

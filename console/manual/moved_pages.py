@@ -1,0 +1,30 @@
+"""Where the subject of each page that no longer exists is now. Bookmarks and released SDKs still have the old address."""
+
+NEW_ADDRESSES = {
+    "design/confluence": "design/import-a-document#a-page-from-confluence",
+    "design/create": "design/write#create-an-integration",
+    "design/follow-a-url": "design/import-an-api#follow-a-url",
+    "design/history": "design/versions",
+    "design/import-a-landscape": "design/import-a-document#many-integrations-at-once",
+    "design/middleware": "design/other-kinds#two-directions-and-middleware",
+    "design/notes": "design/write#notes-and-attachments",
+    "design/paste": "design/write#paste-what-you-have",
+    "design/provider-apis": "design/change-sets#change-your-api-for-all-its-consumers",
+    "design/put-aside": "design/versions#put-a-draft-aside",
+    "design/retire": "design/versions#deprecate-and-retire",
+    "design/sagas": "design/other-kinds#a-saga",
+    "design/systems": "design/search#see-what-depends-on-a-system",
+    "design/undo": "design/write#undo-and-restore",
+    "design/usual-values": "design/retries",
+    "design/vendors": "design/other-kinds#a-vendors-webhooks",
+    "design/websockets": "design/other-kinds#websocket-and-amqp",
+    "monitor/late-files": "design/files#hear-of-a-late-file",
+    "on-call/downtime": "design/search#see-what-depends-on-a-system",
+    "reference/protocols": "design/record#what-each-protocol-gets",
+    "reference/schedules": "design/files#schedule-and-deadline",
+    "release/change-a-setting": "design/retries#change-one-setting",
+    "release/what-is-live": "design/search#see-what-was-live-on-a-day",
+    "review/confirm": "design/versions#have-designs-confirmed-regularly",
+    "services/graphql": "design/graphql#connect-your-client",
+}
+"""Addresses below /manual/. A browser keeps the old link's anchor, unless the new address has an anchor of its own."""
