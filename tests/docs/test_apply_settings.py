@@ -1,4 +1,4 @@
-"""The tables of *Apply the settings* say what sdk/contract/repeats.json and the SDK say."""
+"""The tables of the page on REST say what sdk/contract/repeats.json and the SDK say."""
 
 import re
 
@@ -7,7 +7,7 @@ from sdk_contract.repeats import TABLE
 
 from server.places import PROJECT
 
-PAGE = (PROJECT / "docs/services/apply-settings.md").read_text("utf-8")
+PAGE = (PROJECT / "docs/services/rest.md").read_text("utf-8").partition("## Apply the settings")[2]
 WORDS = {True: "yes", False: "no", None: "absent"}
 
 

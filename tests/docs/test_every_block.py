@@ -7,18 +7,20 @@ from tests.docs import checked_blocks, command_checks
 from tests.docs.blocks import BLOCKS, find_block, split_commands
 
 TESTED_ELSEWHERE = {
-    "tests/api/live/envoy.py": [find_block("services/envoy.md")],
+    "tests/api/live/envoy.py": [find_block("services/generated-files.md", "dynamic_resources")],
     "tests/api/test_service_developer.py": [find_block("services/rest.md", "def follow(")],
     "tests/registry/formats/exporters/test_pact.py": [find_block("services/test.md", "Verifier")],
     "tests/sdk/graphql/test_stock_clients.py": [block for block in BLOCKS if block.page == "design/graphql.md"],
     "tests/sdk/test_installing.py": [block for block in BLOCKS if block.page == "services/install.md"],
-    "tests/sdk/test_kubernetes.py": [find_block("services/kubernetes.md", "kind: Pod")],
+    "tests/sdk/test_kubernetes.py": [find_block("services/connect.md", "kind: Pod")],
     "tests/sdk/pasted_consumers/test_celery.py": [find_block("services/consume.md")],
-    "tests/sdk/process_examples.py": [block for block in BLOCKS if block.page == "services/processes.md"],
+    "tests/sdk/process_examples.py": [
+        block for block in BLOCKS if block.page == "services/processes.md" and block.text.startswith(("# ", "// "))
+    ],
     "tests/sdk/test_vendor_clients.py": [
-        find_block("services/vendor-clients.md", "import openai"),
-        find_block("services/vendor-clients.md", "import anthropic"),
-        find_block("services/vendor-clients.md", "import stripe"),
+        find_block("services/processes.md", "import openai"),
+        find_block("services/processes.md", "import anthropic"),
+        find_block("services/processes.md", "import stripe"),
         find_block("services/test.md", "import responses"),
     ],
 }
@@ -29,8 +31,9 @@ UNTESTED = {
         block for block in BLOCKS if block.language == "diff"
     ],
     "a few lines of a program that uses another library": [
-        *(block for block in BLOCKS if block.page == "services/config-clients.md"),
-        find_block("reference/configuration-formats.md", "@Retry"),
+        find_block("services/generated-files.md", "spring.config.import"),
+        find_block("services/generated-files.md", "OFREPProvider"),
+        find_block("services/generated-files.md", "@Retry"),
     ],
     "changes the accounts of the reader's broker": [find_block("dead-letters/redis-streams.md")],
 }

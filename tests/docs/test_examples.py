@@ -101,7 +101,7 @@ def test_the_first_call_reaches_the_provider(tmp_path):
         registry.publish(1, endpoint=provider.url)
         program = EXAMPLES["first call"].text.replace("https://registry.example.com", registry.url)
         assert "://" not in program.replace(registry.url, "")
-        names = {"token": TOKEN}
+        names = {"token": TOKEN, "payments_url": provider.url}
         exec(program.replace("/var/lib/orders/settings", str(tmp_path)) + "payments.close(); registry.close()", names)
     assert len(provider.seen) == 1
 

@@ -12,7 +12,7 @@ from sdk_contract.registry import INTEGRATION, TOKEN, Registry
 
 from server.places import PROJECT
 
-GUIDE = (PROJECT / "docs/services/kubernetes.md").read_text(encoding="utf-8")
+GUIDE = (PROJECT / "docs/services/connect.md").read_text(encoding="utf-8")
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from server.places import PROJECT
 
 pytestmark = pytest.mark.long("sdks")
 
-PAGES = "".join((PROJECT / "docs/services" / name).read_text("utf-8") for name in ("vendor-clients.md", "test.md"))
+PAGES = "".join((PROJECT / "docs/services" / name).read_text("utf-8") for name in ("processes.md", "test.md"))
 LIBRARIES = ("openai", "anthropic", "stripe")
 ERRORS = (openai.APIError, anthropic.APIError, stripe.StripeError)
 RETRY = {"max_retries": 2, "retry_on_statuses": [503], "delays_ms": [1]}

@@ -16,7 +16,7 @@ from server.places import PROJECT
 from tests.api.conftest import TokenFactory
 from tests.registry.formats.dialects import proxies
 
-GUIDE = PROJECT / "docs" / "services" / "envoy.md"
+GUIDE = PROJECT / "docs" / "services" / "generated-files.md"
 HOST = "localhost"
 """Envoy sends the name of the cluster as the Host header, so the cluster is named after the registry's host."""
 

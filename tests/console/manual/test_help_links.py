@@ -37,7 +37,7 @@ def test_every_target_is_served_with_its_anchor(client):
 @pytest.mark.parametrize(
     ("path", "url"),
     [
-        ("/", "/manual/review/inbox/"),
+        ("/", "/manual/release/sign/#your-inbox"),
         ("/integrations/orders-to-payments/design/", "/manual/design/write/"),
         ("/landscape/", "/manual/design/search/#see-what-depends-on-a-system"),
         ("/nowhere/", "/manual/"),

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.long("consumers")
 
 
 def evaluate_advice(name, argument):
-    manual = (PROJECT / "docs/reference/consumers.md").read_text("utf-8")
+    manual = (PROJECT / "docs/services/consume.md").read_text("utf-8")
     [expression] = re.findall(rf"`((?:int\()?{name}\.[^`]+)`", manual)
     return eval(expression, {name: argument})
 

@@ -156,6 +156,6 @@ def test_istio_lets_a_host_return_after_the_open_time() -> None:
 def test_the_manual_and_the_dialects_say_which_files_are_untested() -> None:
     tested = {dialect.name for dialect in DIALECTS if dialect.is_tested}
     assert tested == {*CALLERS, "smallrye", "grpc-service-config"}
-    page = (PROJECT / "docs/reference/configuration-formats.md").read_text()
+    page = (PROJECT / "docs/services/generated-files.md").read_text()
     sentence = page.partition("**Untested:**")[2].partition(".")[0]
     assert set(re.findall("`(.+?)`", sentence)) == {dialect.name for dialect in DIALECTS} - tested
