@@ -79,7 +79,7 @@ def test_every_metric_is_in_the_reference() -> None:
 
 
 def test_every_event_of_a_webhook_is_in_the_reference() -> None:
-    reference = (PROJECT / "docs/reference/webhook-events.md").read_text(encoding="utf-8")
+    reference = (PROJECT / "docs/connect/notifications.md").read_text(encoding="utf-8")
     assert {kind: label for label, kind in re.findall(r"\| (.+) \| `registry\.(.+)` \|", reference)} == KINDS
 
 

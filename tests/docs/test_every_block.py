@@ -35,7 +35,7 @@ UNTESTED = {
         find_block("services/generated-files.md", "OFREPProvider"),
         find_block("services/generated-files.md", "@Retry"),
     ],
-    "changes the accounts of the reader's broker": [find_block("dead-letters/redis-streams.md")],
+    "changes the accounts of the reader's broker": [find_block("connect/brokers.md")],
 }
 OTHER_PROGRAMS = {
     *("apt-get", "umask", "install", "python3", "/opt/registry/1/bin/pip", "/etc/cron.daily/registry-backup"),

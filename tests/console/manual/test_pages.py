@@ -120,7 +120,7 @@ def test_the_image_has_every_file_of_the_manual():
     ("words", "first_url"),
     [
         ("rotate TOKEN", "/manual/administer/tokens/#rotate-a-token"),
-        ("kafka", "/manual/dead-letters/kafka/"),
+        ("kafka", "/manual/connect/brokers/#kafka"),
         ("OUTGOING_CA_FILE proxy", "/manual/operate/network/#use-a-proxy-or-a-private-ca"),
     ],
 )
