@@ -27,7 +27,7 @@ RUN printf '#!/bin/sh\nPYTHONPATH=/srv/registry exec python -m server "$@"\n' > 
 COPY --from=packages /opt/venv /opt/venv
 RUN python -c "import pygraphviz"
 WORKDIR /srv/registry
-COPY manage.py pyproject.toml CHANGELOG.md LICENSE README.md SECURITY.md ./
+COPY manage.py pyproject.toml CHANGELOG.md LICENSE README.md SECURITY.md UPGRADING.md ./
 COPY requirements requirements
 COPY docs docs
 COPY static static

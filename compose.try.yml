@@ -1,6 +1,6 @@
 # An empty registry for trying it out, which only this machine can reach:
 #   docker compose -f compose.try.yml up --build
-# It prints the link to the first account. For production, see docs/operate/compose.md.
+# It prints the link to the first account. For production, see docs/operate/containers.md.
 name: integration-registry-trial
 
 x-registry: &registry

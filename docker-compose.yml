@@ -1,4 +1,4 @@
-# A deployment on one host. Secrets are files in deploy/secrets (see docs/operate/compose.md), and never part of this
+# A deployment on one host. Secrets are files in deploy/secrets (see docs/operate/containers.md), and never part of this
 # file. To try the registry, use compose.try.yml instead.
 # TLS is terminated by a proxy in front of `front`. The proxy has to set X-Forwarded-For and X-Forwarded-Proto.
 
@@ -80,9 +80,9 @@ x-registry: &registry
     SECRET_KEY_FILE: /run/secrets/secret_key
     SIGNING_KEY_FILE: /run/secrets/signing_key
     METRICS_TOKEN_FILE: /run/secrets/metrics_token
-    ALLOWED_HOSTS: ${ALLOWED_HOSTS:?see docs/operate/compose.md. To try the registry, run docker compose -f compose.try.yml up --build},front,127.0.0.1
+    ALLOWED_HOSTS: ${ALLOWED_HOSTS:?see docs/operate/containers.md. To try the registry, run docker compose -f compose.try.yml up --build},front,127.0.0.1
     CSRF_TRUSTED_ORIGINS: ${CSRF_TRUSTED_ORIGINS:-${PUBLIC_URL}}
-    PUBLIC_URL: ${PUBLIC_URL:?see docs/operate/compose.md. To try the registry, run docker compose -f compose.try.yml up --build}
+    PUBLIC_URL: ${PUBLIC_URL:?see docs/operate/containers.md. To try the registry, run docker compose -f compose.try.yml up --build}
     BEHIND_PROXY: ${BEHIND_PROXY:-1}
     WEB_SOCKET: /run/registry/web.sock
     PROMETHEUS_URL: ${PROMETHEUS_URL-http://prometheus:9090}

@@ -14,6 +14,7 @@ BESIDE_THE_MANUAL = {
     "sdk/java/README.md": "Java",
     "sdk/node/README.md": "Node.js",
     "CHANGELOG.md": "Changelog",
+    "UPGRADING.md": "Upgrading",
 }
 
 

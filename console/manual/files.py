@@ -11,6 +11,7 @@ PAGE_PATTERNS = (
     "docs/**/*.md",
     "CHANGELOG.md",
     "SECURITY.md",
+    "UPGRADING.md",
     "sdk/README.md",
     "sdk/*/README.md",
     "sdk/*/CHANGELOG.md",

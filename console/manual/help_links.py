@@ -1,6 +1,7 @@
 """The page of the manual that explains each page of the console."""
 
 import functools
+import posixpath
 import re
 
 from django.urls import reverse
@@ -75,22 +76,22 @@ ROUTES_BY_PAGE = {
     "connect/synthetic-checks.md": (f"{INTEGRATION}/monitoring/checks/",),
     "connect/notifications.md#webhooks": ("/webhooks/",),
     "administer/people.md": ("/people/", "/sign-in/invitation/"),
-    "administer/reorganise.md": ("/reorganise/",),
-    "administer/roles.md": ("/access/", "/teams/"),
-    "administer/audit-access.md": ("/people/production/",),
+    "administer/people.md#reorganise-teams": ("/reorganise/",),
+    "administer/people.md#roles": ("/access/", "/teams/"),
+    "administer/audit.md#review-who-has-access": ("/people/production/",),
     "administer/single-sign-on.md": ("/people/single-sign-on/",),
     "administer/single-sign-on.md#when-someone-is-refused": ("/sign-in/sso/",),
-    "administer/passwords.md": ("/account/",),
-    "administer/passwords.md#if-you-cant-sign-in": ("/sign-in/", "/sign-out/"),
+    "administer/people.md#secure-your-account": ("/account/",),
+    "administer/people.md#if-you-cant-sign-in": ("/sign-in/", "/sign-out/"),
     "administer/tokens.md": ("/account/tokens/",),
-    "administer/custom-fields.md": ("/custom-fields/",),
-    "administer/pasted-secret.md": ("/withheld/",),
+    "administer/configuration.md#custom-fields": ("/custom-fields/",),
+    "administer/audit.md#take-back-a-pasted-secret": ("/withheld/",),
     "administer/audit.md": ("/trail/", "/data-flows/"),
     "administer/audit.md#verify-a-signature": ("/verify/", f"{INTEGRATION}/evidence/"),
-    "operate/compatibility.md": ("/organisation/compatibility/",),
-    "operate/earlier-defaults.md": ("/organisation/earlier-defaults/",),
-    "operate/self-check.md": ("/problems/self-check/",),
-    "operate/set-up.md": ("/set-up/", "/organisation/", "/tags/"),
+    "../UPGRADING.md#compatibility-with-040": ("/organisation/compatibility/",),
+    "../UPGRADING.md#defaults-of-060": ("/organisation/earlier-defaults/",),
+    "operate/troubleshooting.md#the-self-check": ("/problems/self-check/",),
+    "operate/install.md#set-up-your-organisation": ("/set-up/", "/organisation/", "/tags/"),
     "reference/exports.md": (f"{INTEGRATION}/exports/",),
 }
 """The beginnings of the routes that each page in `docs` explains. A star stands for a parameter. The longest
@@ -114,4 +115,4 @@ def find_target(route: str) -> str | None:
 def build_url(target: str) -> str:
     """Return the URL of a page in `docs`, such as `design/write.md#keys`."""
     name, separator, anchor = target.partition("#")
-    return (files.find_url(f"docs/{name}") or reverse("manual")) + separator + anchor
+    return (files.find_url(posixpath.normpath(f"docs/{name}")) or reverse("manual")) + separator + anchor

@@ -10,7 +10,7 @@ from console.manual import files, pages
 MAX_WORDS = 10
 EXCERPT_LENGTH = 220
 TITLE_WEIGHT, HEADING_WEIGHT, BEGINNING_WEIGHT, MAX_TEXT_WEIGHT = 10, 8, 4, 4
-HISTORY = ("docs/adr/", "CHANGELOG.md")
+HISTORY = ("docs/adr/", "CHANGELOG.md", "UPGRADING.md")
 """Parts of the paths of pages that explain the past. They come after the pages that say what to do."""
 
 

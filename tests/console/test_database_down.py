@@ -30,7 +30,8 @@ def test_pages_and_api_return_503_with_retry_after(database_is_away, address):
 
 @pytest.mark.parametrize("session", ["", "x" * 32], ids=["signed out", "signed in"])
 @pytest.mark.parametrize(
-    "address", ["/manual/", "/manual/operate/troubleshooting/", "/manual/search/?words=503", "/manual/operate/size.md"]
+    "address",
+    ["/manual/", "/manual/operate/troubleshooting/", "/manual/search/?words=503", "/manual/operate/processes.md"],
 )
 def test_the_manual_stays_readable_and_signs_nobody_out(database_is_away, address, session):
     client = Client(raise_request_exception=False)

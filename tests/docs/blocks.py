@@ -1,4 +1,4 @@
-"""The fenced blocks of the manual and the README, and the commands in them."""
+"""The fenced blocks of the manual, the README and the upgrade steps, and the commands in them."""
 
 import re
 import shlex
@@ -38,7 +38,7 @@ class Block:
 
 
 def read_pages():
-    for path in (PROJECT / "README.md", *sorted((PROJECT / "docs").rglob("*.md"))):
+    for path in (PROJECT / "README.md", PROJECT / "UPGRADING.md", *sorted((PROJECT / "docs").rglob("*.md"))):
         if path.parent.name == "development":
             continue
         page = path.relative_to(PROJECT).as_posix().removeprefix("docs/")

@@ -8,7 +8,7 @@ CALLS = {
     "confluence": find_block("design/import-a-document.md", "curl"),
     "rules": find_block("connect/alerts.md", "curl"),
     "delivery": find_block("design/files.md"),
-    "lists": find_block("reference/configuration.md"),
+    "lists": find_block("administer/configuration.md", "api()"),
     "export": find_block("reference/exports.md"),
     "report": find_block("reference/live-settings.md", "curl"),
     "draft": find_block("reference/records-api.md", "PUT"),

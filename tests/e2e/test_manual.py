@@ -13,7 +13,7 @@ pytestmark = pytest.mark.browser
         ("contents", "/manual/", 200),
         ("pictures", "/manual/start/first-integration/", 200),
         ("tables", "/manual/operate/troubleshooting/", 200),
-        ("code", "/manual/operate/restore/", 200),
+        ("code", "/manual/operate/back-up/", 200),
         ("search", "/manual/search/?words=rotate+token", 200),
         ("missing", "/manual/nothing/", 404),
     ],
@@ -27,9 +27,9 @@ def test_help_and_search_work_without_javascript(visit, picture):
     page.set_viewport_size({"width": 320, "height": 700})
     page.goto("/teams/")
     page.get_by_role("link", name="Help", exact=True).click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Give people roles")
+    expect(page.get_by_role("heading", level=1)).to_have_text("People, roles and teams")
     picture(page, "manual-signed-in")
     page.get_by_label("Words in the manual").fill("rotate token")
     page.keyboard.press("Enter")
-    page.get_by_role("link", name="Issue and rotate tokens: Rotate a token").click()
+    page.get_by_role("link", name="Tokens: Rotate a token").click()
     expect(page.get_by_role("heading", name="Rotate a token")).to_be_in_viewport()

@@ -25,7 +25,7 @@ def test_installation_upgrades_reboot_and_trial(disk, checkout, certificate):
     with start_guest(disk / "root") as guest:
         guest.run(stand_in_images.LOAD)
         guest.folder = "/srv/integration-registry"
-        output = guest.run(read_script("compose.md", "Steps"))
+        output = guest.run(read_script("containers.md", "Install with Compose"))
         with visit(guest, certificate) as visitor:
             token = visitor.sign_first_integration(output)
             setting = visitor.read_setting(token)
@@ -79,7 +79,7 @@ def check_failed_upgrades(guest, visitor, token):
 
 def fail_to_upgrade(guest, visitor, token):
     with ThreadPoolExecutor() as pool:
-        upgrade = pool.submit(guest.attempt, read_script("compose.md", "Upgrade or change a setting"))
+        upgrade = pool.submit(guest.attempt, read_script("containers.md", "Upgrade with Compose"))
         while not wait([upgrade], timeout=2).done:
             assert visitor.request_setting(token).status_code == 200
     assert upgrade.result().returncode != 0
@@ -88,7 +88,7 @@ def fail_to_upgrade(guest, visitor, token):
 
 def check_upgrade(guest):
     add_migration(guest, "CREATE TABLE next_release ()")
-    output = guest.run(read_script("compose.md", "Upgrade or change a setting"))
+    output = guest.run(read_script("containers.md", "Upgrade with Compose"))
     assert output.index("9999_next") < output.index("front-1  Recreate")
     # `up` runs the service `migrate` once more. The new front doesn't wait for that.
     assert output.rindex("front-1  Started") < output.index("migrate-1  Exited")
@@ -98,7 +98,7 @@ def check_upgrade(guest):
 def check_trial(guest, certificate):
     port = find_free_port()
     guest.run("rm -r .env deploy/secrets")
-    guest.run(f"(PORT={port} {read_script('compose.md', 'Try it first')}) >/root/trial.log 2>&1 &")
+    guest.run(f"(PORT={port} {read_script('containers.md', 'Try it first')}) >/root/trial.log 2>&1 &")
     guest.wait_until("grep /invitation/ /root/trial.log")
     with guest.share_ports(of_guest=[port]), visit(guest, certificate, f"http://127.0.0.1:{port}") as visitor:
         token = visitor.sign_first_integration(guest.run("cat /root/trial.log"))

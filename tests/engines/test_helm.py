@@ -37,8 +37,8 @@ def test_installation_upgrades_and_a_changed_secret(tmp_path, certificate, monke
     (tmp_path / "bin/integration-registry").touch(0o755)
     monkeypatch.setattr(sys, "prefix", str(tmp_path))
     assert command.main([f"--host={HOST_NAME}", f"--root={tmp_path / 'registry'}"]) == 0
-    create_secrets, install = read_commands("kubernetes.md", "Steps")[3:5]
-    upgrade = read_script("kubernetes.md", "Upgrade")
+    create_secrets, install = read_commands("containers.md", "Install on Kubernetes")[3:5]
+    upgrade = read_script("containers.md", "Upgrade with Helm")
 
     with start_cluster(tmp_path, certificate) as api:
         run("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
@@ -52,6 +52,6 @@ def test_installation_upgrades_and_a_changed_secret(tmp_path, certificate, monke
         second_pods = wait_for_new_pods(api, first_pods)
         assert set(second_pods.values()) == {"images.example.com/registry:0.8.1"}
 
-        run(read_script("kubernetes.md", "Change a Secret"))
+        run(read_script("containers.md", "Change a Secret"))
         assert {"EMAIL_URL", "SECRET_KEY"} <= api.get(PODS.replace("pods", "secrets/registry")).json()["data"].keys()
         wait_for_new_pods(api, second_pods)

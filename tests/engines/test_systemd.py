@@ -33,7 +33,7 @@ def test_installation_faults_backup_and_restore(disk, checkout, certificate):
                 assert visitor.read_setting(token) == setting
 
             backup = let_timer_back_up(guest)
-            output = guest.run(read_script("restore.md", "After a loss", backup))
+            output = guest.run(read_script("back-up.md", "After a loss", backup))
             wait_for_all_processes(guest, visitor)
             check_restored_registry(visitor, output, token, setting)
 
@@ -113,7 +113,7 @@ def last_release(tmp_path):
 def test_upgrade_from_the_last_release(disk, last_release, checkout, certificate):
     root = disk / "root"
     _, write_settings, create_tables, start, create_account = read_commands("install.md", "Steps")
-    download, link, switch = read_script("upgrade.md", "Upgrade the registry").partition("ln -sfn")
+    download, link, switch = read_script("upgrade.md", "On one machine").partition("ln -sfn")
     install_programs(find_file_system("guest"), root, last_release, certificate)
     run_with_downloads(root, download, checkout)
     # Under emulation, the last release's migrations would take longer than all the rest.

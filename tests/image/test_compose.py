@@ -80,7 +80,7 @@ def start_docker_host(container, checkout, certificate):
 def check_image_files(container):
     project = Path(images.run_buildah("mount", container), "srv/registry")
     assert [name for name in (*PRIVATE_FILES, "notes.txt", "tests", ".git") if (project / name).exists()] == []
-    assert (project / "docs/operate/compose.md").exists()
+    assert (project / "docs/operate/containers.md").exists()
     sdk_files = {path.relative_to(project) for path in (project / "sdk").rglob("*") if path.is_file()}
     manual_paths = [*manual_files.list_pages().values(), *manual_files.list_attachments().values()]
     assert [path for path in manual_paths if not (project / path).exists()] == []
@@ -94,16 +94,16 @@ def test_image_installation_backup_and_restores(container, checkout, certificate
     check_image_files(container)
 
     with start_docker_host(container, checkout, certificate) as (host, disk):
-        output = host.run(read_script("compose.md", "Steps"))
+        output = host.run(read_script("containers.md", "Install with Compose"))
         with visit(host, certificate) as visitor:
             token = visitor.sign_first_integration(output)
             setting = visitor.read_setting(token)
-        host.run(read_script("compose.md", "Upgrade or change a setting"))
+        host.run(read_script("containers.md", "Upgrade with Compose"))
         host.run("docker compose check-health front web worker beat")
 
-        assert "Warning" not in host.run(read_script("back-up.md", "With Compose"))
+        assert "Warning" not in host.run(read_script("back-up.md", "Back up with Compose"))
         [backup] = os.listdir(disk / "backups/registry")
-        output = host.run(read_script("restore.md", "In the same checkout", backup))
+        output = host.run(read_script("back-up.md", "With Compose, in the same checkout", backup))
         with visit(host, certificate) as visitor:
             check_restored_registry(visitor, output, token, setting)
 
@@ -114,13 +114,13 @@ def test_image_installation_backup_and_restores(container, checkout, certificate
 
     with start_docker_host(container, checkout, certificate) as (host, disk):
         shutil.copytree(saved_backups, disk / "backups/registry")
-        output = host.run(read_script("restore.md", "In a new checkout", backup))
+        output = host.run(read_script("back-up.md", "With Compose, in a new checkout", backup))
         with visit(host, certificate) as visitor:
             check_restored_registry(visitor, output, token, setting)
 
 
 def test_one_command_tries_a_fresh_clone(container, checkout, certificate):
-    command, url = read_script("compose.md", "Try it first"), "http://127.0.0.1:8000"
+    command, url = read_script("containers.md", "Try it first"), "http://127.0.0.1:8000"
     with start_docker_host(container, checkout, certificate) as (host, disk):
         host.run(command)
         log = disk / "registry.log"

@@ -43,26 +43,26 @@ def test_installation_backup_and_restores(disk, checkout, certificate):
             redirect = httpx.get("http://registry.example.com/a?b", trust_env=False)
         assert redirect.headers["Location"] == "https://registry.example.com/a?b"
         host.run("""grep '^save ""' /etc/valkey/valkey.conf""")
-        host.run(read_script("size.md", "Connections in nginx"))
+        host.run(read_script("processes.md", "Connections in nginx"))
 
         long_ago = time.time() - 40 * 24 * 60 * 60
         for name in ("daily-old", "kept-by-hand"):
             (first_root / BACKUPS / name).mkdir(parents=True)
             os.utime(first_root / BACKUPS / name, (long_ago, long_ago))
-        assert "Warning" not in host.run(read_script("back-up.md", "On one machine"))
+        assert "Warning" not in host.run(read_script("back-up.md", "Back up on one machine"))
         by_hand, backup, kept = sorted(os.listdir(first_root / BACKUPS))
         assert (by_hand, kept) == ("before-upgrade", "kept-by-hand") and backup != "daily-old"
         assert "are restored" in host.run(read_script("back-up.md", "Test a backup", backup))
-        host.run(read_script("retention.md", "Steps"))
+        host.run(read_script("back-up.md", "Delete old data"))
         shutil.copy(first_root / "etc/registry/registry.env", second_root / "root")
         copy_folder(first_root / BACKUPS, second_root / BACKUPS)
 
-        output = host.run(read_script("restore.md", "After a loss", backup))
+        output = host.run(read_script("back-up.md", "After a loss", backup))
         with visit(host, certificate) as visitor:
             check_restored_registry(visitor, output, token, setting)
 
     with boot(second_root) as host:
-        output = host.run(read_script("restore.md", "On a new host", backup))
+        output = host.run(read_script("back-up.md", "On a new host", backup))
         with visit(host, certificate) as visitor:
             check_restored_registry(visitor, output, token, setting)
         host.run("systemctl stop registry@serve registry@worker registry@beat")

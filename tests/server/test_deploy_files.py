@@ -63,7 +63,7 @@ def test_every_pod_gets_the_service_account(name):
 def test_a_fresh_clone_is_told_how_to_try_it(tmp_path):
     shutil.copy(PROJECT / "docker-compose.yml", tmp_path)
     process = run("docker-compose", f"--project-directory={tmp_path}", "config")
-    command = read_script("compose.md", "Try it first").strip()
+    command = read_script("containers.md", "Try it first").strip()
     assert process.returncode and command in process.stderr
     assert command in (PROJECT / "README.md").read_text()
 

@@ -1,4 +1,4 @@
-# The chart uses your own PostgreSQL and Valkey. See docs/operate/kubernetes.md.
+# The chart uses your own PostgreSQL and Valkey. See docs/operate/containers.md.
 
 image:
   # Required: where you pushed the image of the Dockerfile.

@@ -30,7 +30,7 @@ def test_every_beginning_belongs_to_a_route_and_to_one_page():
 def test_every_target_is_served_with_its_anchor(client):
     for target in help_links.ROUTES_BY_PAGE.keys() - {"README.md"}:
         url, _, anchor = help_links.build_url(target).partition("#")
-        assert url == f"/manual/{target.partition('.md')[0]}/"
+        assert url == f"/manual/{target.partition('.md')[0].removeprefix('../').lower()}/"
         assert (anchor or "main") in Document(client.get(url).text).ids, target
 
 
@@ -49,7 +49,7 @@ def test_help_leads_to_the_page_about_the_task(client, approved, ann, path, url)
 
 
 def test_help_is_offered_before_signing_in(client, ann):
-    assert 'href="/manual/administer/passwords/#if-you-cant-sign-in">Help</a>' in client.get("/sign-in/").text
+    assert 'href="/manual/administer/people/#if-you-cant-sign-in">Help</a>' in client.get("/sign-in/").text
 
 
 def test_the_palette_finds_the_manual(ann):

@@ -121,7 +121,7 @@ def test_the_image_has_every_file_of_the_manual():
     [
         ("rotate TOKEN", "/manual/administer/tokens/#rotate-a-token"),
         ("kafka", "/manual/connect/brokers/#kafka"),
-        ("OUTGOING_CA_FILE proxy", "/manual/operate/network/#use-a-proxy-or-a-private-ca"),
+        ("OUTGOING_CA_FILE proxy", "/manual/operate/processes/#use-a-proxy-or-a-private-ca"),
     ],
 )
 def test_search_puts_the_section_about_the_words_first(words, first_url):

@@ -77,5 +77,5 @@ def test_a_program_differs_only_as_the_page_on_upgrading_says(build_command, lan
     expected = DIFFERENCES.get((language, release), {})
     surprises = [f"{case}: {text or 'same'}" for case, text in differences.items() if bool(text) != (case in expected)]
     assert not surprises, "\n".join(surprises)
-    page = " ".join((PROJECT / "docs/operate/upgrade.md").read_text().split())
+    page = " ".join((PROJECT / "UPGRADING.md").read_text().split())
     assert [words for words in expected.values() if words not in page] == []
