@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 import warnings
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import CancelledError, ThreadPoolExecutor
 from datetime import timedelta
 from logging.handlers import BufferingHandler
 from pathlib import Path
@@ -57,6 +57,8 @@ CAN = [
     "shared-limits",
     "grants",
     "calendar-day",
+    "graphql-codes",
+    "token-pause",
     "share-messages",
     "graphql",
     "credential-failures",
@@ -73,7 +75,9 @@ def take_token(script: list[Any]) -> Any:
     if not isinstance(step, dict):
         return step
     if step.get("fails"):
-        raise NoToken
+        raise NoToken(step.get("message", ""))
+    if step.get("is_cancelled"):
+        raise CancelledError
     time.sleep(step["after_ms"] / 1_000)
     return step["token"]
 
@@ -161,7 +165,7 @@ class Harness:
             return {"error": "no_settings", "message": str(error)}
         except (NoToken, TypeError) as error:
             return {"error": "credentials", "message": str(error)}
-        except TimeoutError:
+        except (TimeoutError, CancelledError, asyncio.CancelledError):
             return {"error": "cancelled"}
         except httpx.TooManyRedirects:
             return {"error": "redirect"}

@@ -27,6 +27,7 @@ const { keepSingleTrace } = require("./single-trace.js");
 const { RetryDetector } = require("./stacked-retries.js");
 const { sleep, waitAtMost } = require("./timing.js");
 const { Token } = require("./token.js");
+const { TokenPause } = require("./token-pause.js");
 const { addTracingHeaders } = require("./tracing.js");
 
 const LOGGED_ACTIONS = ["fix_request", "alert_and_stop", "check_resource", "escalate"];
@@ -62,7 +63,7 @@ function createLiveFetch(integration, gate, options) {
 /** @param {Integration} integration @param {Gate} gate @param {api.HttpOptions} options @returns {Caller} */
 function createCaller(integration, gate, options) {
   const isFull = integration.mode === "full";
-  const token = options.credentials && new Token(options.credentials);
+  const token = options.credentials && new Token(options.credentials, new TokenPause());
   const detector = new RetryDetector();
   let hasWarnedOfOrigin = false;
   for (const name of Object.keys(options)) {
@@ -297,8 +298,9 @@ class Call {
     try {
       const bearer = await waitAtMost(fetching, this.#deadline - performance.now(), signal);
       if (bearer) return bearer;
-      token.abandonFetch();
-      throw new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
+      const timeout = new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
+      token.abandonFetch(timeout);
+      throw timeout;
     } catch (error) {
       const isCancelled = wasAborted || (signal?.aborted && signal.reason?.name !== "TimeoutError");
       if (!isCancelled) this.#countCredentialFailure();

@@ -1,6 +1,7 @@
 "use strict";
 
 /** @import { TokenSource } from "./api.js" */
+/** @import { TokenPause } from "./token-pause.js" */
 const { createHash } = require("./builtins.js").crypto;
 const { readFileSync } = require("./builtins.js").fs;
 const { readFile } = require("./builtins.js").fsPromises;
@@ -8,13 +9,15 @@ const { readFile } = require("./builtins.js").fsPromises;
 /** A bearer token from text, a file or a function. It never appears in a message. */
 class Token {
   #source;
+  #pause;
   #value = "";
   /** @type {Promise<string> | undefined} */
   #fetching;
 
-  /** @param {TokenSource} source */
-  constructor(source) {
+  /** @param {TokenSource} source @param {TokenPause} [pause] for a function that each call could ask */
+  constructor(source, pause) {
     this.#source = source;
+    this.#pause = pause;
     if (typeof source === "function") return;
     this.#value = clean(source && typeof source === "object" ? readFileSync(source.file, "utf8") : source);
   }
@@ -45,17 +48,28 @@ class Token {
     return current === refusedToken ? this.#fetch() : current;
   }
 
-  /** Stops sharing a fetch that takes too long, so that the next call starts another. */
-  abandonFetch() {
+  /** Stops sharing a fetch that takes too long, so that the next call starts another. @param {Error} timeout */
+  abandonFetch(timeout) {
+    if (this.#fetching) this.#pause?.recordFailure(timeout);
     this.#fetching = undefined;
   }
 
   #fetch() {
     if (typeof this.#source !== "function") return this.#value;
     if (this.#fetching) return this.#fetching;
+    this.#pause?.admit();
     const pendingToken = Promise.resolve()
       .then(this.#source)
-      .then((token) => (this.#value = clean(token)))
+      .then((token) => {
+        this.#value = clean(token);
+        this.#pause?.recordSuccess();
+        return this.#value;
+      })
+      .catch((error) => {
+        // One that was abandoned has been counted.
+        if (this.#fetching === pendingToken) this.#pause?.recordFailure(error);
+        throw error;
+      })
       .finally(() => {
         if (this.#fetching === pendingToken) this.#fetching = undefined;
       });

@@ -37,6 +37,8 @@ const CAN = [
   "shared-limits",
   "grants",
   "calendar-day",
+  "graphql-codes",
+  "token-pause",
   "share-messages",
   "graphql",
   "credential-failures",
@@ -64,7 +66,8 @@ function buildDispatcher(proxy, tls) {
 
 async function takeToken(script) {
   const step = script.shift();
-  if (step?.fails) throw Object.assign(new Error("asked to fail"), { name: "NoTokenError" });
+  if (step?.fails) throw Object.assign(new Error(step.message ?? "asked to fail"), { name: "NoTokenError" });
+  if (step?.is_cancelled) AbortSignal.abort().throwIfAborted();
   if (step?.after_ms) await sleep(step.after_ms);
   return step?.token ?? step;
 }

@@ -101,6 +101,21 @@ test("credentials that hang end with the signal or the total time, and are then 
   assert.deepEqual([calls, failures, requests], [2, 1, 2]);
 });
 
+test("a token endpoint that hangs is paused, but not because callers cancel", async (t) => {
+  let requests = 0;
+  const credentials = () => new Promise(() => requests++);
+  const contract = { timeouts: { total_ms: 50 } };
+  const { call } = await setUp(t, (response) => response.end(), { contract, credentials });
+  for (let count = 0; count < 4; count++) {
+    await assert.rejects(call("", { signal: AbortSignal.abort() }), { name: "AbortError" });
+  }
+  const errors = [];
+  for (let count = 0; count < 5; count++) errors.push(await call("").catch((error) => error));
+  assert.equal(requests, 3);
+  assert.deepEqual([errors[2].name, errors[3], errors[4]], ["TimeoutError", errors[2], errors[2]]);
+  await assert.rejects(call("", { signal: AbortSignal.abort() }));
+});
+
 test("the body of a Request or a stream is sent again in a retry", async (t) => {
   const { call, endpoint, providerRequests } = await setUp(t, (response, count) =>
     response.writeHead(count % 2 ? 500 : 200).end(),

@@ -72,3 +72,45 @@ def test_a_token_that_never_arrives_fails_the_call_in_time(make_integration: Obe
         asyncio.run(call_once())
     counters = integration.report()["counters"]["payments-api"]
     assert (counters["calls"], counters["failures"]) == (1, 1)
+
+
+@pytest.mark.parametrize(("ended_by", "requests"), [("the total time", 3), ("asyncio", 5), ("anyio", 5)])
+def test_a_token_endpoint_that_hangs_is_paused_unless_callers_cancel(
+    make_integration: Obeying, ended_by: str, requests: int
+) -> None:
+    integration = make_integration(timeouts={"total_ms": 50 if ended_by == "the total time" else 20_000})
+    asked: list[None] = []
+
+    async def fetch_token() -> str:
+        asked.append(None)
+        await anyio.sleep(20)
+        return "late"
+
+    async def call_five_times() -> None:
+        async with integration.async_http("payments-api", credentials=BearerToken(fetch_token)) as client:
+            for _ in range(5):
+                if ended_by == "asyncio":
+                    with pytest.raises(TimeoutError):
+                        await asyncio.wait_for(client.get("/"), 0.05)
+                elif ended_by == "anyio":
+                    with pytest.raises(TimeoutError), anyio.fail_after(0.05):
+                        await client.get("/")
+                else:
+                    with pytest.raises(OutOfTime, match="the credentials didn't arrive"):
+                        await client.get("/")
+
+    asyncio.run(call_five_times())
+    assert len(asked) == requests
+
+
+def test_paused_calls_get_the_same_error_with_a_traceback_that_does_not_grow() -> None:
+    def fetch_token() -> str:
+        raise ConnectionError
+
+    credentials, raised = BearerToken(fetch_token), []
+    for _ in range(10):
+        with pytest.raises(ConnectionError) as failure:
+            credentials.apply(httpx.Request("GET", "http://payments.test"))
+        raised.append((failure.value, len(failure.traceback)))
+    assert raised[3][0] is raised[2][0] is not raised[1][0]
+    assert raised[3:] == [raised[3]] * 7

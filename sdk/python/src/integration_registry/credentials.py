@@ -12,6 +12,7 @@ import anyio.to_thread
 import httpx
 
 from . import forks
+from .token_pause import TokenPause
 
 Fetch = Callable[[], str | Awaitable[str]]
 _FORBIDDEN_IN_HEADERS = re.compile(r"[\0\n\v\f\r]")
@@ -28,7 +29,7 @@ class Credentials(Protocol):
 
 class BearerToken(forks.ForkAware):
     """Sends `Authorization: Bearer …` with the token from `fetch`. If many calls are refused at once, one new token is
-    fetched.
+    fetched. After three failures in a row, `fetch` is called at most once a second, and other calls get its last error.
     """
 
     def __init__(self, fetch: Fetch, *, header: str = "Authorization", scheme: str = "Bearer") -> None:
@@ -39,6 +40,7 @@ class BearerToken(forks.ForkAware):
 
     def begin_anew(self) -> None:
         self._lock = threading.Lock()
+        self._pause = TokenPause()
         # An asynchronous lock works in one event loop only, so each thread has one while its tasks wait for a token.
         self._task_locks: WeakValueDictionary[int, anyio.Lock] = WeakValueDictionary()
 
@@ -68,7 +70,8 @@ class BearerToken(forks.ForkAware):
         lock = self._task_locks.setdefault(threading.get_ident(), anyio.Lock())
         async with lock:
             if self._value == rejected_value:
-                self._value = self._format_header(await self._fetch())
+                with self._pause.watch_request():
+                    self._value = self._format_header(await self._fetch())
         return None
 
     def _renew_blocking(self, rejected_value: str | None) -> None:
@@ -77,10 +80,11 @@ class BearerToken(forks.ForkAware):
                 self._value = self._fetch_header()
 
     def _fetch_header(self) -> str:
-        token = self._fetch()
-        if not isinstance(token, str):
-            raise TypeError("an asynchronous fetch works with the asynchronous client only")
-        return self._format_header(token)
+        with self._pause.watch_request():
+            token = self._fetch()
+            if not isinstance(token, str):
+                raise TypeError("an asynchronous fetch works with the asynchronous client only")
+            return self._format_header(token)
 
     def _format_header(self, token: str) -> str:
         text = f"{self._scheme} {token.strip()}".strip()

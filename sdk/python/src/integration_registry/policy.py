@@ -39,9 +39,9 @@ from .modes import Mode
 from .operations import select_operation
 from .settings import Contract, Tracing
 from .stacked_retries import RetryDetector
+from .token_pause import LATE_CREDENTIALS, call_ends_at
 
 TRIO_POLL_S = 0.005
-LATE_CREDENTIALS = "the credentials didn't arrive within the total time of the call"
 UNKNOWN_OUTCOME = "an earlier attempt got no answer, so the outcome is unknown; check whether the work was done"
 
 log = logging.getLogger("integration_registry")
@@ -365,9 +365,13 @@ def _watch_blocking_credentials(call: CallState, exchange: Exchange) -> Iterator
 @contextmanager
 def _limit_credentials_time(call: CallState) -> Iterator[None]:
     with _watch_credentials(call):
-        with anyio.move_on_after(call.ends_at - time.monotonic()):
-            yield
-            return
+        outer_call = call_ends_at.set(call.ends_at)
+        try:
+            with anyio.move_on_after(call.ends_at - time.monotonic()):
+                yield
+                return
+        finally:
+            call_ends_at.reset(outer_call)
         call.last_result = Failed("timeout")
         raise OutOfTime(LATE_CREDENTIALS)
 

@@ -62,7 +62,8 @@ public final class LiveHttpClient extends HttpClient {
 
   /** Sends a bearer token to the endpoint's origin. The supplier is called at first, and when it is refused. */
   public LiveHttpClient withCredentials(Supplier<String> token) {
-    return new LiveHttpClient(integration, gate, connections, new Credentials(Token.of(token)), baseUrl, redirects);
+    var ownCredentials = new Credentials(Token.of(new TokenPause(token)));
+    return new LiveHttpClient(integration, gate, connections, ownCredentials, baseUrl, redirects);
   }
 
   /** Replaces the endpoint in the settings. */

@@ -69,7 +69,7 @@ final class Token {
     }
   }
 
-  private static String clean(String token) {
+  static String clean(String token) {
     if (token == null || token.isBlank()) {
       throw new IllegalArgumentException("the token is empty");
     }

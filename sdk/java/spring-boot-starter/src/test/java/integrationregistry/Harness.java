@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -63,7 +64,7 @@ public final class Harness {
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
           + "deadlines warnings token_function modes base_url graphql credential-failures unknown_outcomes "
-          + "share-messages "
+          + "share-messages graphql-codes token-pause "
           + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
   /** The harness whose call this thread makes. */
   private static final ThreadLocal<Harness> CALLER = new ThreadLocal<>();
@@ -191,7 +192,10 @@ public final class Harness {
 
   private static String takeToken(JsonNode step) {
     if (step.has("fails")) {
-      throw new NoTokenException();
+      throw new NoTokenException(step.path("message").asText());
+    }
+    if (step.has("is_cancelled")) {
+      throw new CancellationException();
     }
     if (!step.has("after_ms")) {
       return step.textValue();
@@ -204,7 +208,11 @@ public final class Harness {
     return step.get("token").asText();
   }
 
-  private static final class NoTokenException extends RuntimeException {}
+  private static final class NoTokenException extends RuntimeException {
+    NoTokenException(String message) {
+      super(message);
+    }
+  }
 
   private AnnotationConfigApplicationContext newContext(JsonNode command) {
     var applicationContext = new AnnotationConfigApplicationContext();
@@ -295,6 +303,8 @@ public final class Harness {
       return send(command.get("method").asText(), command.get("path").asText(), command);
     } catch (IOException | NoSettingsException | NoTokenException | IllegalArgumentException e) {
       return describeFailure(e);
+    } catch (CancellationException e) {
+      return Map.of("error", "cancelled");
     } catch (ExecutionException | ResourceAccessException | WebClientRequestException e) {
       return describeFailure(e.getCause());
     } catch (RuntimeException e) {
