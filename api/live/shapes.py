@@ -91,6 +91,8 @@ class GraphqlSettings(Shape):
     """Repeat only what is certainly a query. Count an answer with errors and no data as failed."""
     operations: list[GraphqlOperationSettings] | None = None
     """Operations with settings of their own."""
+    caller_error_codes: list[str] | None = None
+    """An answer whose first error has one of these codes is the caller's mistake. Don't count it as failed."""
 
 
 class ContractSettings(Shape):

@@ -88,6 +88,8 @@ def _identify(operation: Settings) -> tuple[str | None, ...]:
 def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
     settings = {**contract, **contract.get("graphql", {}), **contract.get("connection", {})}
     scalars = {key: value for key, value in settings.items() if not isinstance(value, dict | list)}
+    if codes := settings.get("caller_error_codes"):
+        scalars["caller_error_codes"] = codes
     yield _build_group("Contract", scalars, scalars)
     for operation in list_served_operations(contract):
         request = {key: setting for key, setting in operation.items() if key not in ("name", *OPERATION_PARTS)}

@@ -7,6 +7,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Definition, Operation
 from registry.design.record.derived_values import list_effective_topics, list_named_operations
 from registry.design.record.documents import dump, to_canonical_bytes
+from registry.design.record.graphql_errors import list_caller_error_codes
 from registry.design.record.monitoring import Monitoring
 from registry.design.record.operation_policies import normalize_path
 from registry.design.record.policy import LIVE_PARTS, Backoff, OperationPolicy, Policy
@@ -143,7 +144,8 @@ def _compile_graphql(contract: Contract, common: Policy) -> dict[str, Any]:
         fields = _compile_operation(operation, own, common) | compile_match(contract, operation)
         fields |= {"method": None, "path": None, "idempotent": False if own.idempotent is False else None}
         operations.append(_drop_empty(fields))
-    return _drop_empty({"retries_only_queries": True, "operations": operations})
+    codes = list_caller_error_codes(contract)
+    return _drop_empty({"retries_only_queries": True, "operations": operations, "caller_error_codes": codes})
 
 
 def _compile_streams(contract: Contract) -> dict[str, Any]:

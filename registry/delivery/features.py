@@ -26,6 +26,7 @@ SETTINGS = {
     "shared-limits": ("rate_limit.shared_by_instances", "shared limits"),
     "calendar-day": ("rate_limit.quota_time_zone", "the quota's calendar day"),
     "graphql": ("graphql", "the reading of GraphQL queries and errors"),
+    "graphql-codes": ("graphql.caller_error_codes", "the codes of the caller's mistakes"),
 }
 """For each feature, the setting that needs it and its name in a sentence."""
 

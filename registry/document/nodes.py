@@ -230,6 +230,10 @@ class Block:
         """Return the name of a blank cell of its table."""
         return blank
 
+    def name_mark(self, row: Node, name: str) -> str:
+        """Return what a cell of its table means for the SDKs, if that stands beside its value."""
+        return ""
+
     def asks_for_column(self, name: str, names: Names) -> bool:
         """Whether authors see a column that its table usually leaves out."""
         return False

@@ -37,10 +37,13 @@ def explain_errors(contract: Contract) -> list[str]:
         return []
     shared_statuses = find_shared_keys(contract.errors) - {None}
     applied = [row for row in contract.applied_errors if row.status in shared_statuses]
+    if contract.reads_graphql:
+        applied = [row for row in applied if row.list_error_statuses()]
     sentences = []
     if applied:
         rows = join_words([f"{row.code or 'the one without a code'} for {row.status}" for row in applied])
-        sentences.append(f"Codes are for readers. For each status, services get the row that repeats least: {rows}.")
+        opening = "" if contract.reads_graphql else "Codes are for readers. "
+        sentences.append(f"{opening}For each status, services get the row that repeats least: {rows}.")
     for row in applied:
         if row not in contract.errors:
             sentences.append(

@@ -6,6 +6,7 @@ from dataclasses import replace
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord, labels
 from registry.design.record.findings import Problem
+from registry.design.record.graphql_errors import FAILED_MARK, counts_as_failed
 from registry.design.writing import new_items
 from registry.design.writing.grpc import respell_grpc_address
 from registry.document import safety
@@ -28,9 +29,12 @@ class ContractBlock(Block):
 
     def list_showing_blocks(self, node: Node, changed_id: str) -> list[Node]:
         """Also redraw the retries after a change of idempotency, which decides how many attempts a write gets."""
+        blocks = [node]
         if ".idempoten" in changed_id or changed_id.endswith(".retries_only_queries"):
-            return [node, node["policy"]["retry"], *node["policy"]["operations"]]
-        return [node]
+            blocks += [node["policy"]["retry"], *node["policy"]["operations"]]
+        if changed_id.endswith(".retries_only_queries"):
+            blocks.append(node["errors"])  # its rows are marked by that choice
+        return blocks
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
         for row in node["base_urls"] if node.stored.protocol == "grpc" else ():
@@ -66,6 +70,13 @@ class ErrorsBlock(Block):
         for row in list(node):
             _split_statuses(node, row, names)
         return []
+
+    def name_mark(self, row: Node, name: str) -> str:
+        assert row.contract
+        contract = row.contract.stored
+        if name == "action" and contract.reads_graphql and counts_as_failed(contract, row.stored):
+            return FAILED_MARK
+        return ""
 
     def explain(self, cell: Node, problem: Problem) -> Problem:
         if cell.spec.name == "status" and "network" in str(cell.typed).lower():

@@ -77,7 +77,10 @@ def _draw_row(
             blank = table_layouts.get_blank(items, row, column)
             if drawing.asks:
                 blank = drawing.node.block.name_blank(row, column.name, blank, drawing.view.names)
-        cells.append((classes, column.label, draw_value(row[column.name], blank)))
+        content = draw_value(row[column.name], blank)
+        if not drawing.form and (mark := drawing.node.block.name_mark(row, column.name)) and drawing.may_use_sdk:
+            content = format_html('{} <span class="badge is-derived">{}</span>', content, mark)
+        cells.append((classes, column.label, content))
     if _has_results(drawing):
         cells.append(("", "Last result", "" if is_new else drawing.view.render_test_result(row.stored.title)))
     if drawing.form and not is_new:

@@ -165,6 +165,8 @@ export type Contract = Readonly<{
   operation?: Operation;
   /** Absent unless "Retry queries, never mutations" is signed. */
   graphqlOperations?: readonly GraphqlOperation[];
+  /** The codes of GraphQL errors that are signed as the caller's mistake. */
+  callerErrorCodes?: readonly string[];
   /** The values of a WebSocket or an AMQP connection, which the service's own code applies. */
   connection?: Readonly<Record<string, unknown>>;
 }>;

@@ -175,8 +175,8 @@ async function attempt(send, { url, init }, timer, contract) {
     const outcome = { status, response, redirects, wasNotHandled: status === 429 && !wasRedirected };
     if (init.stream) timer.releaseAfter(response.body);
     const readsAnswer = shouldRead(contract, response);
-    if (init.stream) return readsAnswer ? Object.assign(outcome, await readAhead(response)) : outcome;
-    if (readsAnswer && !response.body) outcome.hasOnlyErrors = hasOnlyErrors(response.axiosResponse?.data);
+    if (init.stream) return readsAnswer ? Object.assign(outcome, await readAhead(response, contract)) : outcome;
+    if (readsAnswer && !response.body) outcome.hasOnlyErrors = hasOnlyErrors(response.axiosResponse?.data, contract);
     if (!response.body) return outcome;
     // arrayBuffer() copies the body twice, so it's only used for bodies without a reader, such as node-fetch's.
     const reader = response.body.getReader?.();
@@ -185,7 +185,9 @@ async function attempt(send, { url, init }, timer, contract) {
     else chunks.push(new Uint8Array(await response.arrayBuffer()));
     if (loan) returnController(loan);
     const bytes = chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
-    if (readsAnswer) outcome.hasOnlyErrors = hasOnlyErrors(bytes.length ? bytes : response.axiosResponse?.data);
+    if (readsAnswer) {
+      outcome.hasOnlyErrors = hasOnlyErrors(bytes.length ? bytes : response.axiosResponse?.data, contract);
+    }
     return { ...outcome, response: bufferResponse(response, bytes) };
   } catch (error) {
     init.signal?.throwIfAborted();

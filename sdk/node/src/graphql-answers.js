@@ -41,41 +41,58 @@ class Answer {
     return this.size <= MAX_ANSWER_BYTES && !HAS_DATA_OR_IS_NO_JSON.test(this.#start);
   }
 
-  get hasOnlyErrors() {
-    return this.needsMore && hasOnlyErrors(Buffer.concat(this.chunks).toString());
+  /** @param {Contract} contract */
+  hasOnlyErrors(contract) {
+    return this.needsMore && hasOnlyErrors(Buffer.concat(this.chunks).toString(), contract);
   }
 }
 
-/** @param {any} body a whole one: bytes, text, or what an adapter of axios has parsed @returns {boolean} */
-function hasOnlyErrors(body) {
+/**
+ * @param {any} body a whole one: bytes, text, or what an adapter of axios has parsed
+ * @param {Contract} contract @returns {boolean}
+ */
+function hasOnlyErrors(body, contract) {
   if (isAnyArrayBuffer(body)) body = new Uint8Array(body);
-  if (body?.subarray) return new Answer().add(body).hasOnlyErrors;
+  if (body?.subarray) return new Answer().add(body).hasOnlyErrors(contract);
   const isText = typeof body === "string";
   if (isText && (body.length > MAX_ANSWER_BYTES || HAS_DATA_OR_IS_NO_JSON.test(body))) return false;
   try {
     const batch = [isText ? JSON.parse(body) : body].flat();
-    return batch.length > 0 && batch.every(hasFailed);
+    return batch.length > 0 && batch.every((answer) => hasFailed(answer, contract));
   } catch {
     return false;
   }
 }
 
-/** @param {any} answer */
-function hasFailed({ data, errors }) {
-  if (!Array.isArray(errors) || errors.length === 0) return false;
+/** @param {any} answer @param {Contract} contract */
+function hasFailed({ data, errors }, contract) {
+  if (!Array.isArray(errors) || errors.length === 0 || isCallersFault(errors[0], contract)) return false;
   if (data == null) return !UNKNOWN_HASH.test(JSON.stringify(errors[0]));
-  if (typeof data !== "object" || Array.isArray(data)) return false;
-  if (Object.keys(data).some((name) => name !== "__typename" && data[name] !== null)) return false;
-  const codes = [...Object.values(errors[0] ?? {}), ...Object.values(errors[0]?.extensions ?? {})];
-  return !codes.some((code) => typeof code === "string" && CALLERS_FAULT.test(code));
+  if (!isObject(data)) return false;
+  return Object.keys(data).every((name) => name === "__typename" || data[name] === null);
 }
 
-/** Reads ahead in a streamed body, and returns a response that still has all of it. @param {any} response */
-async function readAhead(response) {
+/** @param {any} error @param {Contract} contract */
+function isCallersFault(error, { callerErrorCodes = [] }) {
+  const candidates = [error, error?.extensions].filter(isObject).flatMap(Object.values);
+  const codes = candidates.filter((code) => typeof code === "string" || Number.isInteger(code)).map(String);
+  return codes.some((code) => callerErrorCodes.includes(code) || CALLERS_FAULT.test(code));
+}
+
+/** @param {unknown} json */
+function isObject(json) {
+  return typeof json === "object" && json !== null && !Array.isArray(json);
+}
+
+/**
+ * Reads ahead in a streamed body, and returns a response that still has all of it.
+ * @param {any} response @param {Contract} contract
+ */
+async function readAhead(response, contract) {
   const answer = new Answer();
   if (!response.body?.getReader) {
     if (response.body?.readable) await readAndUnshift(response.body, answer);
-    return { response, hasOnlyErrors: answer.hasOnlyErrors };
+    return { response, hasOnlyErrors: answer.hasOnlyErrors(contract) };
   }
   const reader = response.body.getReader();
   const length = Number(response.headers.get("content-length"));
@@ -85,7 +102,8 @@ async function readAhead(response) {
     if (done) hasEnded = true;
     else answer.add(value);
   }
-  const { chunks, hasOnlyErrors } = answer;
+  const { chunks } = answer;
+  const hasOnlyErrors = answer.hasOnlyErrors(contract);
   if (hasEnded && !response.axiosResponse) {
     return { response: bufferResponse(response, Buffer.concat(chunks)), hasOnlyErrors, isBuffered: true };
   }

@@ -109,6 +109,9 @@ function parseContract(fields, name, canShare, mode) {
     ...(graphql.boolean("retries_only_queries") && {
       graphqlOperations: graphql.list("operations", (rows, index) => parseGraphqlOperation(rows.object(index), mode)),
     }),
+    ...(graphql.has("caller_error_codes") && {
+      callerErrorCodes: graphql.list("caller_error_codes", (codes, index) => codes.text(index)),
+    }),
     connection: fields.copy("connection"),
   };
 }

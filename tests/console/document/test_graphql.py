@@ -4,6 +4,7 @@ import pytest
 
 from registry.design.record import DesignRecord
 from registry.design.rules import check
+from registry.document.pickers import Names
 from registry.document.pictures import policy_picture
 from registry.document.printing.chapters import write_chapters
 from registry.models import Review
@@ -21,6 +22,7 @@ from tests.console.document.blocks import (
     start,
     store,
 )
+from tests.registry.formats.importers.documents.sample_documents import import_file
 
 CHOICE = "retry queries, never mutations"
 WARNING = "Mutations are retried too."
@@ -170,3 +172,30 @@ def test_the_plain_forms_of_an_operation_and_its_settings_ask_for_no_path(catalo
         assert block.status == 200 and not [name for name in block.fields if name.endswith(".path")]
         block.save(act="done")
     assert load_contract() == before
+
+
+DECLINED = {"status": "200", "code": "DECLINED", "action": "escalate"}
+MARK = "Counts as failed"
+
+
+@pytest.mark.slow
+def test_the_marks_of_error_rows_follow_each_edit(catalog, ann):
+    client = start_with(ann, errors=[DECLINED])
+
+    def redraw_errors(address, text):
+        window = Window(client)
+        node = window.root.descend(address)
+        typed = {"place": node.id, "text": text, "seen": Names(window.root.stored).write(node)}
+        return window.post([{"texts": [typed]}]).json()["blocks"][window.root.descend("contracts.0.errors").id]
+
+    assert MARK in redraw_errors("contracts.0.idempotent", CHOICE)
+    assert MARK not in redraw_errors("contracts.0.errors.0.action", "fix_request")
+    assert MARK in redraw_errors("contracts.0.errors.0.code", "")
+
+
+@pytest.mark.slow
+def test_a_marked_row_keeps_its_action_when_the_word_file_is_imported(catalog, ann):
+    client = start_with(ann, errors=[DECLINED], retries_only_queries=True)
+    assert MARK in repr(list(write_chapters(load_revision().record, {}, {}, SLUG)))
+    word_file = client.get(f"/integrations/{SLUG}/exports/docx/").content
+    assert import_file(word_file, "record.docx").document["contracts"][0]["errors"] == [DECLINED]

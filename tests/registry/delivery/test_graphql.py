@@ -66,3 +66,13 @@ def test_an_older_sdk_is_said_to_ignore_the_choice():
 def test_signers_read_that_a_mutation_is_sent_once():
     sentences = repeated_writes.describe(build_record().contracts[0])
     assert sentences.startswith("Retry queries, never mutations. The SDKs send each mutation once")
+
+
+def test_signed_codes_are_shown_compared_and_ignored_by_an_older_sdk():
+    served = build_settings(errors=[{"status": "200", "code": "DECLINED", "action": "fix_request"}])
+    assert features.list_ignored(served, "orders", ["graphql"], ()) == ["the codes of the caller's mistakes"]
+    assert features.list_ignored(served, "orders", list(features.parse_features("graphql, graphql-codes")), ()) == []
+    changes = {change.label: change.after_text for change in compare_settings(build_settings(), served)}
+    assert changes["payments-api › Caller error codes"] == "DECLINED"
+    [block] = build_blocks(served, served)
+    assert "DECLINED" in [value.text for group in block.details for value in group.values]

@@ -11,6 +11,8 @@ from tests.sdk.languages import run_command
 from tests.sdk.released.checkouts import COMMITS
 
 NO = {"retries_only_queries": None, "idempotent": False, "policy": {"retry": RETRY}}
+ERRORS = [{"status": "200", "code": "CARD_DECLINED", "action": "fix_request"}]
+"""Its code is served under a key that released SDKs don't know."""
 
 
 @pytest.mark.parametrize("release", COMMITS)
@@ -20,7 +22,7 @@ def test_a_released_sdk_repeats_as_for_no(build_command, tmp_path, language, rel
         with Provider() as provider:
             provider.default_reply = Reply(503)
             base_urls = [{"environment": "production", "url": provider.url}]
-            settings = build_settings(name="usual", base_urls=base_urls, **changes)
+            settings = build_settings(name="usual", base_urls=base_urls, errors=ERRORS, **changes)
             run_command([*build_command("calls", language, release), json.dumps(settings)], tmp_path)
         return Counter(request.method for request in provider.seen)
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 
 from registry.design.quantities import UnclearQuantity
 from registry.design.quantities.times import get_unit_seconds
+from registry.design.record.graphql_errors import FAILED_MARK
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 
 from .blanks import PLACEHOLDER, is_template_text
@@ -280,7 +281,8 @@ class TableReader(DocumentBuilder, ABC):
         item: Values = {}
         lines_by_field: dict[str, int] = {}
         own_action = ""
-        for line, column, raw in cells:
+        for line, column, cell in cells:
+            raw = cell.removesuffix(f" {FAILED_MARK}") if place == "errors" else cell
             if NOTHING.fullmatch(raw):
                 continue
             parser = self.find_column_parser(place, column)

@@ -113,6 +113,8 @@ FAILED_ANSWERS = (
     b"[%s]" % ERRORS,
     b'{"data": {"payment": null}, "errors": [{"message": "getaddrinfo ENOTFOUND db"}]}',
     b'{"data": {"__typename": "Query", "payment": null}, "errors": [{"message": "no"}]}',
+    b'{"data": null, "errors": [{"message": "getaddrinfo ENOTFOUND db"}]}',
+    b'{"data": null, "errors": [{"extensions": {"code": "CARD_DECLINED"}}]}',
 )
 OTHER_ANSWERS = (
     DATA,
@@ -121,12 +123,38 @@ OTHER_ANSWERS = (
     b'{"data": {"payment": null}}',
     b'{"data": {"payment": null}, "errors": [{"type": "NOT_FOUND"}]}',
     b'{"data": {"pay": null}, "errors": [{"extensions": {"code": "BAD_USER_INPUT"}}]}',
+    b'{"data": null, "errors": [{"extensions": {"code": "NOT_FOUND"}}]}',
+    b'{"errors": [{"message": "no", "extensions": {"code": "not-found"}}]}',
+    b'[%s, {"errors": [{"extensions": {"code": "BAD_USER_INPUT"}}], "data": null}]' % ERRORS,
     b'{"errors": [{"message": "PersistedQueryNotFound"}]}',
     b'{"errors": []}',
     b"[%s, %s]" % (ERRORS, DATA),
     b"<html>",
     b"",
 )
+CODES = ["CARD_DECLINED", "4001", "E"]
+WITH_CODES = UNSIGNED | {"graphql": {"retries_only_queries": True, "caller_error_codes": CODES}}
+CALLERS_ERRORS: tuple[object, ...] = (
+    {"message": "no", "extensions": {"code": "CARD_DECLINED"}},
+    {"type": "CARD_DECLINED"},
+    {"extensions": {"code": 4001}},
+    {"extensions": {"code": "NOT_FOUND"}},
+)
+OTHER_ERRORS: tuple[object, ...] = (
+    {"extensions": {"code": "FORBIDDEN"}},
+    {"extensions": {"code": "card_declined"}},
+    {"message": "CARD_DECLINED can't be stored", "path": ["CARD_DECLINED"]},
+    {"extensions": ["CARD_DECLINED"]},
+    ["CARD_DECLINED"],
+    "E",
+    None,
+)
+
+
+def build_answers(error: object) -> list[bytes]:
+    """A field that can't be null makes all of `data` null, and a request that wasn't run has none."""
+    shapes: list[dict[str, Any]] = [{"data": {"payment": None}}, {"data": None}, {}]
+    return [json.dumps(shape | {"errors": [error]}).encode() for shape in shapes]
 
 
 @dataclass(frozen=True)
@@ -208,6 +236,30 @@ def errors_without_data_open_the_breaker(bench: Bench, mode: str) -> None:
     for client in start_clients(bench, mode, SIGNED | {"circuit_breaker": breaker}):
         client.require_unchanged(ERRORS)
     assert bench.call()["error"] == "circuit_open"
+
+
+@case_per_variant("graphql", ("signed", "full"), "graphql", "graphql-codes", "modes")
+def a_callers_mistake_opens_no_breaker(bench: Bench, mode: str) -> None:
+    breaker = {"consecutive_failures": 1, "open_seconds": 60}
+    clients = start_clients(bench, mode, WITH_CODES | {"circuit_breaker": breaker})
+    for client, error in itertools.product(clients, CALLERS_ERRORS):
+        for body in build_answers(error):
+            client.require_unchanged(body)
+    assert bench.stop_and_read_counters()["failures"] == 0
+    assert "graphql-codes" in bench.registry.features.split(", ")
+
+
+@case_per_variant("graphql", ("signed", "full"), "graphql", "graphql-codes", "modes")
+def only_the_served_codes_are_a_callers_mistake(bench: Bench, mode: str) -> None:
+    clients = start_clients(bench, mode, WITH_CODES)
+    for error in OTHER_ERRORS:
+        for body in build_answers(error):
+            clients[0].require_unchanged(body)
+    bench.change(2, contract=SIGNED)
+    for client in clients:
+        client.require_unchanged(build_answers(CALLERS_ERRORS[0])[0])
+    counters = bench.stop_and_read_counters()
+    assert counters["calls"] == counters["failures"] == 3 * len(OTHER_ERRORS) + len(clients), counters
 
 
 @in_both_modes

@@ -243,7 +243,7 @@ class _Exchange(Exchange):
         except _NETWORK_ERRORS as error:
             self.discard()
             return self._fail(error)
-        return read_answer(self.response.status, self.response.headers, answer)
+        return read_answer(self._call.contract, self.response.status, self.response.headers, answer)
 
     async def _read_ahead(self, response: ClientResponse) -> Answer:
         if not response.content.is_eof():

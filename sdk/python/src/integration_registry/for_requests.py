@@ -279,7 +279,7 @@ class _Exchange(Exchange):
             TIMER.reset(token)
             self._call.own_timeout_s = timer.caller_read_s
         assert self.response is not None
-        return read_answer(self.response.status_code, self.response.headers, answer)
+        return read_answer(self._call.contract, self.response.status_code, self.response.headers, answer)
 
     def discard(self) -> None:
         if self.response is not None and self.response.raw is not None:

@@ -308,8 +308,8 @@ async def sleep_async(wait: Wait) -> None:
         await asyncio.wait([asyncio.wrap_future(wait.turn, loop=loop)], timeout=wait.seconds)
 
 
-def read_answer(status: int, headers: Any, graphql_answer: Answer | None = None) -> Answered:
-    if graphql_answer and graphql_answer.has_only_errors():
+def read_answer(contract: Contract | None, status: int, headers: Any, graphql_answer: Answer | None) -> Answered:
+    if contract and graphql_answer and graphql_answer.has_only_errors(contract.caller_error_codes):
         return ErrorsWithoutData(status)
     if status < 300 or "Retry-After" not in headers:
         return Answered(status)

@@ -28,7 +28,8 @@ MAX_WARNINGS = 100
 TIMEOUT = httpx.Timeout(5.0, connect=3.0)
 FEATURES = (
     "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
-    "grants, calendar-day, whole-calls, refused-calls, message-retries, consumer-state, graphql, credential-failures"
+    "grants, calendar-day, whole-calls, refused-calls, message-retries, consumer-state, graphql, credential-failures, "
+    "graphql-codes"
 )
 LONGEST_S = 10.0
 # The maximum silence of the stream, in seconds. The registry sends at least a comment every 15 seconds.

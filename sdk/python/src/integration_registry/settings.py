@@ -193,6 +193,8 @@ class Contract:
     """None unless "Retry queries, never mutations" is signed."""
     connection: Mapping[str, Any] = field(default_factory=dict, hash=False)
     """The values of a WebSocket or an AMQP connection, which the service's own code applies."""
+    caller_error_codes: tuple[str, ...] = ()
+    """The codes of GraphQL errors that are signed as the caller's mistake."""
 
     @property
     def has_shared_limits(self) -> bool:
@@ -502,6 +504,7 @@ def _parse_contract(name: str, part: _Part, mode: Mode, *, can_share: bool) -> C
         other_operations=_parse_operations(part, "other_operations", mode),
         graphql_operations=_parse_graphql(part.part("graphql"), mode),
         connection=dict(connection) if isinstance(connection, Mapping) else {},
+        caller_error_codes=_parse_caller_error_codes(part.part("graphql")),
     )
 
 
@@ -515,6 +518,15 @@ def _parse_graphql(part: _Part | None, mode: Mode) -> tuple[GraphqlOperation, ..
             GraphqlOperation(row.text("type"), row.text("operation_name"), row.text("root_field"), settings)
         )
     return tuple(operations)
+
+
+def _parse_caller_error_codes(graphql: _Part | None) -> tuple[str, ...]:
+    if graphql is None:
+        return ()
+    codes = graphql.items("caller_error_codes")
+    if not all(isinstance(code, str) for code in codes):
+        raise graphql.build_error("caller_error_codes", "is not a list of texts")
+    return tuple(codes)
 
 
 def _parse_operations(contract: _Part, name: str, mode: Mode) -> tuple[Operation, ...]:

@@ -244,7 +244,7 @@ class _SyncExchange(_Exchange):
             ENDS_AT.reset(token)
             self._restore_trace()
         self.response = response
-        return read_answer(response.status_code, response.headers, answer)
+        return read_answer(self.call.contract, response.status_code, response.headers, answer)
 
     def discard(self) -> None:
         if self.response is not None:
@@ -291,7 +291,7 @@ class _AsyncExchange(_Exchange):
                     await stream.fill_answer()
                 self._watch_body(response, AsyncWatchedStream)
                 self.response = response
-                return read_answer(response.status_code, response.headers, answer)
+                return read_answer(self.call.contract, response.status_code, response.headers, answer)
         except (self._httpx.UnsupportedProtocol, self._httpx.LocalProtocolError):
             raise
         except self._httpx.TransportError as error:

@@ -3,6 +3,7 @@
 import json
 import re
 import zlib
+from collections.abc import Collection
 from typing import Any
 
 import httpx
@@ -47,7 +48,7 @@ class Answer:
             return True
         return not _HAS_DATA_OR_IS_NO_JSON.match(self._decode(self._start, _START_BYTES))
 
-    def has_only_errors(self) -> bool:
+    def has_only_errors(self, caller_error_codes: Collection[str] = ()) -> bool:
         if not self.needs_more:
             return False
         body = self._decode(b"".join(self.parts), MAX_ANSWER_BYTES)
@@ -55,7 +56,8 @@ class Answer:
             answer = [] if _HAS_DATA_OR_IS_NO_JSON.match(body) else json.loads(body.decode(errors="replace"))
         except (ValueError, RecursionError):
             return False
-        return bool(answer) and all(map(_has_failed, answer if isinstance(answer, list) else [answer]))
+        batch = answer if isinstance(answer, list) else [answer]
+        return bool(batch) and all(_has_failed(part, caller_error_codes) for part in batch)
 
     def _decode(self, body: bytes, max_bytes: int) -> bytes:
         try:
@@ -68,22 +70,24 @@ class Answer:
         return body[:max_bytes]
 
 
-def _has_failed(answer: object) -> bool:
+def _has_failed(answer: object, caller_error_codes: Collection[str]) -> bool:
     if not isinstance(answer, dict):
         return False
     fields, errors = answer.get("data"), answer.get("errors")
     if not isinstance(errors, list) or not errors:
         return False
+    if _is_callers_fault(errors[0], caller_error_codes):
+        return False
     if not isinstance(fields, dict):
         return fields is None and not _UNKNOWN_HASH.search(str(errors[0]))
-    has_value = any(fields[name] is not None for name in fields if name != "__typename")
-    return not has_value and not _is_callers_fault(errors[0])
+    return all(fields[name] is None for name in fields if name != "__typename")
 
 
-def _is_callers_fault(error: object) -> bool:
+def _is_callers_fault(error: object, caller_error_codes: Collection[str]) -> bool:
     """Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage."""
     if not isinstance(error, dict):
         return False
     extensions = error.get("extensions")
-    codes = [*error.values(), *(extensions.values() if isinstance(extensions, dict) else ())]
-    return any(isinstance(code, str) and _CALLERS_FAULT.fullmatch(code) for code in codes)
+    candidates = [*error.values(), *(extensions.values() if isinstance(extensions, dict) else ())]
+    codes = [str(code) for code in candidates if type(code) in (str, int)]
+    return any(code in caller_error_codes or _CALLERS_FAULT.fullmatch(code) for code in codes)

@@ -15,6 +15,7 @@ import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.PushPromiseHandler;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +46,8 @@ final class Call<T> implements AutoCloseable {
   BooleanSupplier transportRedirectCheck;
   /** Aborts the last attempt in another client's blocking transport. */
   Runnable abortTransport = () -> {};
-  /** Whether the last attempt's answer had GraphQL errors and no data. */
-  volatile BooleanSupplier graphqlErrorCheck = () -> false;
+  /** Whether the last attempt's answer had GraphQL errors and no data, given the codes of the caller's mistakes. */
+  volatile Predicate<List<String>> graphqlErrorCheck = callerErrorCodes -> false;
 
   private final HttpClient client;
   /** Null unless the call's operation states whether it is idempotent. */
@@ -244,7 +246,7 @@ final class Call<T> implements AutoCloseable {
     response = newResponse;
     int status = newResponse.statusCode();
     ErrorAction action = contract.errorFor(status).map(Contract.ErrorRow::action).orElse(null);
-    boolean hasOnlyErrors = contract.readsGraphql() && graphqlErrorCheck.getAsBoolean();
+    boolean hasOnlyErrors = contract.readsGraphql() && graphqlErrorCheck.test(contract.callerErrorCodes());
     progress.endAttempt(status >= 500 || hasOnlyErrors || action == ErrorAction.FAIL_FAST, false);
     if (redirects.shouldFollow(status, newResponse.headers())) {
       follow(newResponse);

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
  * doesn't say; {@code isDeclaredIdempotent} is not. {@code otherOperations} end like one of {@code operations}, but
  * have the contract's settings: only their methods and paths count. {@code graphqlOperations} is null unless "Retry
  * queries, never mutations" is signed. The service's own code applies {@code connection}, for a WebSocket or AMQP.
+ * {@code callerErrorCodes} are those of GraphQL errors that are signed as the caller's mistake.
  */
 public record Contract(
     String name,
@@ -29,7 +30,31 @@ public record Contract(
     boolean isDeclaredIdempotent,
     List<Operation> otherOperations,
     List<GraphqlOperation> graphqlOperations,
-    Map<String, Object> connection) {
+    Map<String, Object> connection,
+    List<String> callerErrorCodes) {
+
+  public Contract(
+      String name,
+      String endpoint,
+      boolean idempotent,
+      String idempotencyHeader,
+      Retry retry,
+      Breaker breaker,
+      List<Limit> limits,
+      Timeouts timeouts,
+      List<ErrorRow> errors,
+      RetryBudget retryBudget,
+      int maxConcurrentCalls,
+      List<Operation> operations,
+      boolean isDeclaredIdempotent,
+      List<Operation> otherOperations,
+      List<GraphqlOperation> graphqlOperations,
+      Map<String, Object> connection) {
+    this(
+        name, endpoint, idempotent, idempotencyHeader, retry, breaker, limits, timeouts, errors, retryBudget,
+        maxConcurrentCalls, operations, isDeclaredIdempotent, otherOperations, graphqlOperations, connection,
+        List.of());
+  }
 
   public Contract(
       String name,
@@ -194,7 +219,7 @@ public record Contract(
     return new Contract(
         name, endpoint, isIdempotent, idempotencyHeader, operation.retry, breaker, limits, operation.timeouts, errors,
         retryBudget, maxConcurrentCalls, operations, isDeclaredIdempotent, otherOperations, graphqlOperations,
-        connection);
+        connection, callerErrorCodes);
   }
 
   boolean readsGraphql() {

@@ -101,7 +101,8 @@ final class SettingsParser {
         contract.get("idempotent").bool(false),
         contract.get("other_operations").list(this::parseOperation),
         parseGraphql(contract.get("graphql")),
-        contract.get("connection").copy());
+        contract.get("connection").copy(),
+        contract.get("graphql").get("caller_error_codes").list(Field::text));
   }
 
   private List<Contract.GraphqlOperation> parseGraphql(Field graphql) {

@@ -2,6 +2,7 @@ package integrationregistry;
 
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends the attempts of one call through another HTTP client, such as Spring's. It holds the request's body itself. */
@@ -24,5 +25,10 @@ public interface Transport<T> {
   /** Whether the last attempt's answer had status 200, GraphQL errors and no data. */
   default boolean hasOnlyErrors() {
     return false;
+  }
+
+  /** The same, unless the error has one of these codes, which are signed as the caller's mistake. */
+  default boolean hasOnlyErrors(List<String> callerErrorCodes) {
+    return hasOnlyErrors();
   }
 }

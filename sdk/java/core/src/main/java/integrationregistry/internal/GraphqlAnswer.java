@@ -75,7 +75,7 @@ public final class GraphqlAnswer {
     return whole;
   }
 
-  public boolean hasOnlyErrors() {
+  public boolean hasOnlyErrors(List<String> callerErrorCodes) {
     if (!needsMore) {
       return false;
     }
@@ -84,7 +84,7 @@ public final class GraphqlAnswer {
       Iterable<JsonNode> batch = body.isArray() ? body : List.of(body);
       for (JsonNode answer : batch) {
         JsonNode error = answer.path("errors").get(0);
-        if (error == null || !hasFailed(answer.path("data"), error)) {
+        if (error == null || isCallersFault(error, callerErrorCodes) || !hasFailed(answer.path("data"), error)) {
           return false;
         }
       }
@@ -104,14 +104,22 @@ public final class GraphqlAnswer {
         return false;
       }
     }
-    for (JsonNode codes : List.of(error, error.path("extensions"))) {
-      for (JsonNode code : codes) {
-        if (CALLERS_FAULT.matcher(code.asText()).matches()) {
-          return false;
+    return true;
+  }
+
+  private static boolean isCallersFault(JsonNode error, List<String> callerErrorCodes) {
+    for (JsonNode part : List.of(error, error.path("extensions"))) {
+      if (!part.isObject()) {
+        continue;
+      }
+      for (JsonNode code : part) {
+        boolean isCode = code.isTextual() || code.isIntegralNumber();
+        if (isCode && (callerErrorCodes.contains(code.asText()) || CALLERS_FAULT.matcher(code.asText()).matches())) {
+          return true;
         }
       }
     }
-    return true;
+    return false;
   }
 
   private String decode(int maxBytes) {

@@ -4,6 +4,7 @@ import integrationregistry.Transport;
 import integrationregistry.internal.GraphqlAnswer;
 import integrationregistry.internal.PrivateFields;
 import java.net.http.HttpRequest;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.springframework.http.client.reactive.ClientHttpConnector;
@@ -68,8 +69,8 @@ final class ConnectorTransport<T> implements Transport<T> {
   }
 
   @Override
-  public boolean hasOnlyErrors() {
-    return graphqlAnswer != null && graphqlAnswer.hasOnlyErrors();
+  public boolean hasOnlyErrors(List<String> callerErrorCodes) {
+    return graphqlAnswer != null && graphqlAnswer.hasOnlyErrors(callerErrorCodes);
   }
 
   /** It watches the body, which a load balancer's filter keeps when it builds a request of its own. */
