@@ -59,9 +59,9 @@ class TokenAuthentication(BaseAuthentication):
 
 
 class IsPerson(BasePermission):
-    """Allows every signed-in user, but no service tokens: those are only for live settings."""
+    """Allows every signed-in user, but no service tokens: those are only for live settings and reports."""
 
-    message = "Service tokens can only read live settings."
+    message = "A service token can only read live settings and send reports."
     fix = "Use a personal token, made on your account page."
     code = "service-token"
 

@@ -312,7 +312,7 @@ def _check_synthetic_checks(integration: Integration, environment: Environment, 
 
 
 def _check_dead_letters(integration: Integration, environment: Environment) -> Check:
-    """Check that no messages failed in the last two hours."""
+    """Check that no messages failed in this clock hour or the previous one, because they are counted by the hour."""
     sources = _select_sources(integration).filter(broker__environment=environment)
     if not sources.exists():
         text = f"No dead-letter source is read in {environment.name}."
@@ -321,11 +321,11 @@ def _check_dead_letters(integration: Integration, environment: Environment) -> C
     hours = GroupHour.objects.filter(group__source__in=sources, hour__gte=since)
     failed_count = hours.aggregate(letters=Sum("letters"))["letters"] or 0
     if failed_count:
-        text = f"Messages that failed in {environment.name} in the last two hours: {failed_count:,}."
+        text = f"Messages that failed in {environment.name} since {since:%H:%M} UTC: {failed_count:,}."
         return Check("dead_letters", "failed", text, "Fix the cause first.")
     if doubt := _explain_uncollected(sources):
         return Check("dead_letters", "not_checked", doubt)
-    return Check("dead_letters", "passed", f"No messages failed in {environment.name} in the last two hours.")
+    return Check("dead_letters", "passed", f"No messages failed in {environment.name} since {since:%H:%M} UTC.")
 
 
 def _check_override(plan: Plan, *, is_strict: bool) -> Check:
