@@ -8,11 +8,9 @@ import resource
 import sys
 import threading
 import time
-from datetime import UTC, datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from ipaddress import ip_network
 
-from bench import machine, performance
 from bench.servers import run_servers
 
 CHECKS, RESPONSE_MS = 1_000, 200
@@ -22,7 +20,6 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.checks", description=__doc__)
     parser.add_argument("--checks", type=int, default=CHECKS, help="checks, each of its own integration")
     parser.add_argument("--response-ms", type=int, default=RESPONSE_MS, help="how long the provider takes")
-    parser.add_argument("--write", action="store_true", help="write the result to docs/reference/performance.md")
     options = parser.parse_args()
     with run_servers():
         import django
@@ -38,9 +35,6 @@ def main() -> int:
         f" with {processor:.0f} s of processor time, the provider's included. They are due every 300 s."
     )
     print(text)
-    if options.write:
-        about = f"`python -m bench.checks --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}."
-        performance.write("bench.checks", f"## Synthetic checks\n\n{about}\n\n{text}")
     return int(seconds > 300)
 
 

@@ -14,7 +14,7 @@ from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
 
-from bench import machine, performance
+from bench import machine
 from bench.deployment import SETTINGS, Deployment, Headers, Releases, call, deploy, end, wait_for
 from bench.live.followers import run_process
 from bench.live.reads import read_processor_seconds
@@ -101,7 +101,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--fronts", type=int, nargs="+", default=[1, 4, 8])
     parser.add_argument("--each", type=int, default=12_500, help="instances per front")
-    parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     allow_many_connections()
     with deploy() as site:
@@ -122,7 +121,7 @@ def main() -> None:
         print(*site.errors()[:10], sep="\n")
     text = f"""## Many instances
 
-`python -m bench.fleet --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
+`python -m bench.fleet` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
 The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
 Fronts, PostgreSQL, its replica, Valkey and the simulated instances share this machine, without TLS. Every second front
 reads from the replica. Each instance has its own stream, and all use the same integration. After a release they read
@@ -140,8 +139,6 @@ One web process with the demo data, {REQUESTS} requests from four clients:
 {pages}
 """
     print(text)
-    if options.write:
-        performance.write("bench.fleet", text)
 
 
 if __name__ == "__main__":

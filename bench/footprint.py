@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from urllib.request import ProxyHandler, Request, build_opener
 
-from bench import machine, performance
+from bench import machine
 from bench.deployment import INTEGRATION, Deployment, Headers, call, deploy, end, find_python, wait_for
 from bench.processes import measure_megabytes, measure_seconds
 from server.launching.ports import find_free_port
@@ -127,13 +127,12 @@ def measure() -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--write", action="store_true", help="write the results to the docs")
-    options = parser.parse_args()
+    parser.parse_args()
     os.chdir(PROJECT)
     rows = measure()
     text = f"""## Starting and memory
 
-`python -m bench.footprint --write`, {datetime.now(UTC):%F}, on {machine.describe()}.
+`python -m bench.footprint`, {datetime.now(UTC):%F}, on {machine.describe()}.
 Processor time and memory (PSS) of all processes, with PostgreSQL and Valkey. The installation is `serve`, `worker` and
 `beat` with their defaults and the demo's data, a minute after its start.
 Its work is {VISITS * len(PAGES)} pages, \
@@ -144,8 +143,6 @@ Its work is {VISITS * len(PAGES)} pages, \
 {rows}
 """
     print(text)
-    if options.write:
-        performance.write("bench.footprint", text, performance.DETAILS)
     return 0
 
 

@@ -12,14 +12,12 @@ import textwrap
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
-from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 import django
 import yaml
 
-from bench import machine, performance
 from bench.servers import run_servers
 from registry.formats.importers.reading import archives
 
@@ -43,8 +41,7 @@ PATH = json.loads(json.dumps({"/things-NUMBER/{id}": {"get": OPERATION, "put": O
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.imports", description=__doc__)
-    parser.add_argument("--write", action="store_true", help="write the result to docs/reference/performance.md")
-    options = parser.parse_args()
+    parser.parse_args()
     rows, is_within_limits = ["| file | upload | preview | confirm | peak memory |", "|---|---:|---:|---:|---:|"], True
     with (
         run_servers(),
@@ -56,13 +53,6 @@ def main() -> int:
             rows.append(f"| {name} | {' | '.join(f'{duration:.1f} s' for duration in seconds)} | {megabytes} MB |")
             is_within_limits &= sum(seconds) <= MAX_SECONDS and megabytes <= MAX_MEGABYTES
             print(rows[-1], flush=True)
-    if options.write:
-        about = (
-            f"`python -m bench.imports --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}.\n"
-            "Processor time of the web process for each step in the console, without PostgreSQL's. The files are\n"
-            "generated, with two operations for each schema of 20 fields."
-        )
-        performance.write("bench.imports", "\n".join(["## Imports", "", about, "", *rows]))
     return int(not is_within_limits)
 
 

@@ -26,7 +26,7 @@ from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
 
-from bench import machine, performance
+from bench import goals, machine
 from bench.servers import run_servers
 from server.places import PROJECT
 
@@ -171,7 +171,6 @@ async def compare(url: str, database: psycopg.Connection, rounds: int) -> dict[s
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=31)
-    parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
     with run_servers() as server, psycopg.connect(os.environ["DATABASE_URL"]) as database:
         with database.transaction():
@@ -196,7 +195,7 @@ The load was {os.getloadavg()[0]:.1f}.
 |---|---:|---:|
 {rows}
 
-The first column counts. {performance.name_misses({name: row[0] for name, row in ratios.items()}, GOAL)}
+The first column counts. {goals.name_misses({name: row[0] for name, row in ratios.items()}, GOAL)}
 A source costs a second row. Except in Django, a query checks that the handler has left the transaction intact.
 
 The next table compares `receive` with parsing the body and calling `handle`.
@@ -206,11 +205,9 @@ Medians of {options.rounds * MESSAGES:,} pairs.
 |---|---:|
 {receive_rows}
 
-{performance.name_misses(receive_ratios, RECEIVE_GOAL)}
+{goals.name_misses(receive_ratios, RECEIVE_GOAL)}
 """
     print(report)
-    if options.write:
-        performance.write("bench.messages", report, performance.DETAILS)
 
 
 if __name__ == "__main__":

@@ -9,12 +9,11 @@ import statistics
 import sys
 import time
 from collections import defaultdict
-from datetime import UTC, datetime
 from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from bench import machine, performance
+from bench import goals
 from bench.processes import measure_megabytes
 from bench.servers import run_servers
 
@@ -27,7 +26,6 @@ Times = dict[str, list[float]]
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.neighbours", description=__doc__)
     parser.add_argument("--seconds", type=int, default=60, help="how long each of the two phases takes")
-    parser.add_argument("--write", action="store_true", help="write the result to docs/reference/performance.md")
     options = parser.parse_args()
     with run_servers(), _set_up_world() as world:
         measure(world, seconds=5)  # Each process loads its code.
@@ -45,15 +43,8 @@ def main() -> int:
         lines.append(f"| {name} | {usual_s:.2f} s | {hanging_s:.2f} s | {ratios[name]:.1f} | {max(times):.1f} s |")
     table = "\n".join(lines)
     text = f"{table}\n\nThe worker took {usual_mb} MB before, and {hanging_mb} MB at the end."
-    text += f" {performance.name_misses(ratios, GOAL)}"
+    text += f" {goals.name_misses(ratios, GOAL)}"
     print(text)
-    if options.write:
-        about = (
-            f"`python -m bench.neighbours --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}.\n"
-            "A worker with its defaults does each piece of work in turn. Then twelve servers, one of each kind, get "
-            f"work and never answer. Times are means over {options.seconds} s."
-        )
-        performance.write("bench.neighbours", f"## While other servers hang\n\n{about}\n\n{text}")
     return int(max(map(max, hanging_times.values())) > MAX_DELAY_S)
 
 

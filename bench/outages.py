@@ -6,11 +6,9 @@ import statistics
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC, datetime
 from importlib import import_module
 from typing import Any
 
-from bench import machine, performance
 from bench.servers import run_servers
 from server.launching.processes import stop
 
@@ -22,8 +20,7 @@ PAGE, SETTINGS = "/sign-in/", "/healthz/settings"
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.outages", description=__doc__)
-    parser.add_argument("--write", action="store_true", help="write the result to docs/reference/performance.md")
-    options = parser.parse_args()
+    parser.parse_args()
     with run_servers():
         import django
 
@@ -40,9 +37,6 @@ def main() -> int:
         f"{front_s:.1f} s (medians of {ROUNDS}; ratio {serve_s / front_s:.1f})."
     )
     print(text)
-    if options.write:
-        about = f"`python -m bench.outages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}."
-        performance.write("bench.outages", f"## The registry's own outages\n\n{about}\n\n{text}")
     return 0
 
 

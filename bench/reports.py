@@ -16,7 +16,7 @@ from pathlib import Path
 import psycopg
 import uvloop
 
-from bench import machine, performance
+from bench import machine
 from bench.deployment import Deployment, Headers, UnexpectedResponse, call, deploy, end, wait_for
 from server.front.__main__ import allow_many_connections
 from server.launching.ports import find_free_port
@@ -138,7 +138,6 @@ def count_calls(deployment: Deployment) -> int:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--instances", type=int, default=100_000)
-    parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     allow_many_connections()
     with deploy() as deployment:
@@ -160,7 +159,7 @@ def main() -> None:
         print(*deployment.errors()[:10], sep="\n")
     text = f"""## Reports of instances
 
-`python -m bench.reports --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
+`python -m bench.reports` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
 The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
 One front, one web process, PostgreSQL and the simulated instances share this machine, without TLS. All instances
 belong to one system and report one contract, over connections that stay open. Times are milliseconds of processor time
@@ -178,8 +177,6 @@ At one report in {INTERVAL_S} s, the large fleet sends
 {10 * options.instances:,} further calls, {counted_calls:,} were counted. Its *Live settings* took {board_s:.1f} s.
 """
     print(text)
-    if options.write:
-        performance.write("bench.reports", text)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from random import Random
 import httpx
 from integration_registry import LimitReached, Registry
 
-from bench import machine, performance
+from bench import machine
 from bench.deployment import INTEGRATION, call, deploy, wait_for
 from server.launching.ports import find_free_port
 
@@ -77,8 +77,7 @@ def run_fleet(url: str, token: str) -> list[float]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--write", action="store_true")
-    options = parser.parse_args()
+    parser.parse_args()
     with deploy() as site:
         headers, port = site.fill(), find_free_port()
         site.start("server.web")
@@ -96,7 +95,7 @@ def main() -> int:
     highest, lowest = max(counts) / LIMIT, min(counts[SETTLED_S:]) / LIMIT
     text = f"""## Shared limits
 
-`PYTHONPATH=sdk/python/src python -m bench.shares --write` on {datetime.now(UTC):%-d %B %Y}:
+`PYTHONPATH=sdk/python/src python -m bench.shares` on {datetime.now(UTC):%-d %B %Y}:
 {machine.describe()}.
 The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
 Python SDKs in one process share {LIMIT:,} calls a minute through a real registry.
@@ -112,8 +111,6 @@ In any minute, the provider got at most **{highest:.0%}** of the limit. After th
 **{lowest:.0%}**.
 """
     print(text)
-    if options.write:
-        performance.write("bench.shares", text)
     return int(rejections > 0.005 * calls or highest > 1.1 or lowest < 0.8)
 
 

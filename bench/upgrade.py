@@ -15,7 +15,7 @@ from pathlib import Path
 
 import psycopg
 
-from bench import machine, performance
+from bench import machine
 from bench.deployment import (
     INTEGRATION,
     SETTINGS,
@@ -153,7 +153,6 @@ def upgrade(site: Deployment, old: Path) -> Load:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--from", dest="commit", default=RELEASED)
-    parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     with deploy() as site:
         load = upgrade(site, extract_commit(site, options.commit))
@@ -162,7 +161,7 @@ def main() -> int:
     rows = "\n".join(load.rows())
     text = f"""## Upgrade under load
 
-`python -m bench.upgrade --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
+`python -m bench.upgrade` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
 The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
 From commit {options.commit} with the demo data, behind nginx without retries. Eight clients read settings, pages and
 the API, report instances, create integrations and make releases. A long transaction is in the way of the migrations.
@@ -175,8 +174,6 @@ Afterwards, signatures and the audit log are verified.
 Errors in the logs of both versions, including their workers: {len(errors)}.
 """
     print(text, *problems.most_common(10), *(error[-600:] for error in errors[:10]), sep="\n")
-    if options.write:
-        performance.write("bench.upgrade", text)
     return int(bool(problems or errors))
 
 

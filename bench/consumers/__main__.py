@@ -8,7 +8,7 @@ from pathlib import Path
 
 import psycopg
 
-from bench import machine, performance
+from bench import goals, machine
 from server.demo.runtimes import build_java_classpath
 from server.launching.embedded import find_postgres_bin
 from server.places import PROJECT
@@ -41,7 +41,6 @@ def measure_ratios(message_count: int) -> tuple[dict[str, float], dict[str, floa
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--messages", type=int, default=6_000, help="the first half only warms up")
-    parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
     ratios, receive_ratios = measure_ratios(options.messages)
     rows = "\n".join(f"| {name} | {ratio:.2f} | {receive_ratios[name]:.2f} |" for name, ratio in ratios.items())
@@ -56,13 +55,11 @@ transaction. Those ignore the source. Medians of {options.messages // 2:,} pairs
 |---|---:|---:|
 {rows}
 
-`handle`: {performance.name_misses(ratios, GOAL)}
-`receive`: {performance.name_misses(receive_ratios, RECEIVE_GOAL)}
+`handle`: {goals.name_misses(ratios, GOAL)}
+`receive`: {goals.name_misses(receive_ratios, RECEIVE_GOAL)}
 In the second column, both sides parse the body. Without a source, `receive` stores a second row for the topic.
 """
     print(report)
-    if options.write:
-        performance.write("bench.consumers", report, performance.DETAILS)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bench import machine, performance
+from bench import machine
 from bench.servers import run_servers
 from server.progress import step
 from tests.registry.dead_letters.brokers.servers import RABBITMQ
@@ -32,8 +32,6 @@ def main() -> int:
         measurements = measure_queries(options)
     text = "\n".join(report(rates, measurements, options, load))
     print(text)
-    if options.write:
-        performance.write("bench.letters", text, performance.DETAILS)
     growing = [name for name, counts in count_queries(measurements).items() if len(set(counts)) > 1]
     for name in growing:
         print(f"More queries where there is more: {name}")
@@ -48,7 +46,6 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--letters", type=int, default=2_000, help="how many are taken in and sent in each round")
     parser.add_argument("--rounds", type=int, default=3, help="how often at each broker, in turns; 0 leaves them out")
     parser.add_argument("--brokers", nargs="+", help="only these, such as Kafka")
-    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     return parser.parse_args()
 
 

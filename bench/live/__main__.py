@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
 
-from bench import machine, performance
+from bench import machine
 from bench.live import followers, reads
 from bench.live.followers import FanOut
 from bench.live.http_client import fetch
@@ -39,8 +39,6 @@ def main() -> int:
         targets = read(folder, options.rounds, options.seconds)
     text = "\n".join(report(targets, fan_outs, options, (load, os.getloadavg()[0])))
     print(text)
-    if options.write:
-        performance.write("bench.live", text, performance.DETAILS)
     return 0
 
 
@@ -49,7 +47,6 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=5, help="how often each is measured, in turns")
     parser.add_argument("--seconds", type=int, default=3, help="how long each read is measured")
     parser.add_argument("--followers", type=int, nargs="+", default=[1_000, 5_000, 10_000])
-    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     return parser.parse_args()
 
 

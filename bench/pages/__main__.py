@@ -22,7 +22,6 @@ def main() -> int:
             options.sizes,
             rounds=options.rounds,
             keep=options.keep,
-            write=options.write,
             server_note=server_note,
             only=options.only,
         )
@@ -33,9 +32,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--sizes", type=int, nargs="+", default=SIZES, help="integrations, in growing order")
     parser.add_argument("--rounds", type=int, default=15, help="how often each page is opened at each size")
     parser.add_argument("--keep", action="store_true", help="leave the databases there, and use those that are there")
-    output = parser.add_mutually_exclusive_group()
-    output.add_argument("--only", default="", help="open only the pages whose names match this regular expression")
-    output.add_argument("--write", action="store_true", help="write the results to bench/results.md")
+    parser.add_argument("--only", default="", help="open only the pages whose names match this regular expression")
     return parser.parse_args()
 
 

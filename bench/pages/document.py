@@ -5,7 +5,7 @@ import os
 from datetime import UTC, datetime
 from pathlib import Path
 
-from bench import machine, performance
+from bench import machine
 from bench.deployment import deploy
 from bench.pages.visitors import fill_with_commit, measure_in_turns, start_visitor, visit_demo
 
@@ -32,7 +32,6 @@ def compare_with_commit(script: str, commit: str, rounds: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=21)
-    parser.add_argument("--write", action="store_true", help="write the results to the docs")
     parser.add_argument("--against", metavar="COMMIT", help="compare with an earlier commit instead")
     options = parser.parse_args()
     script = (
@@ -62,8 +61,6 @@ changing a timeout takes.
 |---|---:|---:|---|
 {"".join(rows)}"""
     print(text)
-    if options.write:
-        performance.write("bench.pages.document", text, performance.DETAILS)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from django.db import connection
 from django.db.backends.base.base import BaseDatabaseWrapper
 from psycopg import sql
 
-from bench import machine, performance
+from bench import machine
 from bench.pages import load, measure, records, report, visits
 from registry.models import Integration, Survey
 from registry.services.authoring import surveys
@@ -24,7 +24,7 @@ SELECT pg_database_size(current_database()), (SELECT count(*) FROM registry_sear
 """
 
 
-def run(sizes: Sequence[int], *, rounds: int, keep: bool, write: bool, server_note: str, only: str = "") -> int:
+def run(sizes: Sequence[int], *, rounds: int, keep: bool, server_note: str, only: str = "") -> int:
     """Fill the databases, measure and report. Return 1 if a page needs more queries in a larger registry."""
     started = time.monotonic()
     with connection.cursor() as cursor:
@@ -38,11 +38,7 @@ def run(sizes: Sequence[int], *, rounds: int, keep: bool, write: bool, server_no
             measure.measure(chosen_visits, databases, rounds=rounds, report=report_progress)
         )
     lines = list(report.format_table(page_lines))
-    print("\n" + "\n".join(lines))
-    if write:
-        performance.write(
-            "bench.pages", "\n".join(_build_section(lines, summaries, server_note, rounds)), performance.DETAILS
-        )
+    print("\n" + "\n".join(_build_section(lines, summaries, server_note, rounds)))
     for database in databases.values():
         database.close()
     if not keep:
@@ -110,7 +106,7 @@ def _build_section(lines: list[str], summaries: list[str], server_note: str, rou
     return [
         "## Pages",
         "",
-        f"`python -m bench.pages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; "
+        f"`python -m bench.pages` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; "
         f"{server_note}.{_describe_load()}",
         "Processor time of Django and its PostgreSQL backend together (elapsed time if PostgreSQL runs elsewhere).",
         f"Django's test client opens each page at every size in turns; medians of {rounds - 1} rounds after a first,",

@@ -3,7 +3,7 @@
 import argparse
 from datetime import UTC, datetime
 
-from bench import machine, performance
+from bench import goals, machine
 from bench.deployment import deploy
 from bench.pages.visitors import measure_in_turns, start_visitor
 from server.places import PROJECT
@@ -91,7 +91,6 @@ def compare(rounds: int) -> dict[str, list[float]]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=21)
-    parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
     ratios = compare(options.rounds)
     rows = "\n".join(f"| {name} | {before:.2f} | {after:.2f} |" for name, (before, after) in ratios.items())
@@ -106,11 +105,9 @@ and the audit log show all the texts' markers.
 |---|---:|---:|
 {rows}
 
-{performance.name_misses(worst_ratios, GOAL)}
+{goals.name_misses(worst_ratios, GOAL)}
 """
     print(text)
-    if options.write:
-        performance.write("bench.pages.withholding", text, performance.DETAILS)
 
 
 if __name__ == "__main__":

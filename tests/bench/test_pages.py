@@ -1,11 +1,9 @@
 """The benchmark of pages still works: its data is valid, and all its pages open."""
 
-from pathlib import Path
-
 import pytest
 from django.db import connection, connections
 
-from bench import machine, performance
+from bench import machine
 from bench.pages import bare, load, measure, records, report, tables, visits
 from registry.design.record import documents
 from registry.models import Event, Integration, Release, SearchEntry
@@ -87,16 +85,6 @@ def test_the_table_has_a_column_for_each_size_and_each_step() -> None:
         "2.73",
         "1.0",
     ]
-
-
-def test_new_results_replace_only_their_own_section(tmp_path: Path) -> None:
-    place = tmp_path / "performance.md"
-    performance.write("bench.pages", "first", place)
-    place.write_text(place.read_text() + "\nBy hand.\n")
-    performance.write("bench.pages", "second \\1", place)
-    assert place.read_text().count("second \\1") == 1
-    assert "first" not in place.read_text()
-    assert place.read_text().endswith("By hand.\n")
 
 
 def test_machine_description_names_cores() -> None:

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
-from bench import machine, performance
+from bench import machine
 from bench.live import reads
 from server.demo.runtimes import build_java_classpath
 from server.places import PROJECT
@@ -34,7 +34,6 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.live.calls", description=__doc__)
     parser.add_argument("--languages", nargs="+", choices=list(LANGUAGES), default=list(LANGUAGES))
     parser.add_argument("--rounds", type=int, default=15, help="measured rounds, after as many to warm up")
-    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     options = parser.parse_args()
     with (
         tempfile.TemporaryDirectory(prefix="registry-bench-calls-") as folder,
@@ -42,8 +41,6 @@ def main() -> int:
     ):
         text = "\n".join(report(options.languages, options.rounds, f"http://127.0.0.1:{nginx.port}"))
     print(text)
-    if options.write:
-        performance.write("bench.live.calls", text, performance.DETAILS)
     return 0
 
 

@@ -4,15 +4,17 @@ import argparse
 import json
 import os
 import statistics
+import subprocess
+import sys
 import tempfile
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
-from bench import machine, performance
+from bench import goals, machine
 from bench.live import reads
-from bench.live.calls.__main__ import CONTRACT, LANGUAGES, TRACING, format_ratios, run_rounds
-from bench.live.calls.earlier import build_command
+from bench.live.calls.__main__ import CONTRACT, HERE, LANGUAGES, TRACING, format_ratios, run_rounds
+from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from server.places import PROJECT
 
 GOAL = 1.2
@@ -25,13 +27,26 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m bench.live.calls.queries", description=__doc__)
     parser.add_argument("--languages", nargs="+", choices=list(LANGUAGES), default=list(LANGUAGES))
     parser.add_argument("--rounds", type=int, default=9, help="measured rounds, after as many to warm up")
-    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         text = "\n".join(report(options.languages, options.rounds, Path(folder) / "classes"))
     print(text)
-    if options.write:
-        performance.write("bench.live.calls.queries", text, performance.DETAILS)
+
+
+def build_command(language: str, classes: Path) -> list[str]:
+    sdk = PROJECT / "sdk"
+    if language == "python":
+        return ["env", f"PYTHONPATH={sdk / 'python/src'}", sys.executable, str(HERE / "calls.py")]
+    if language == "node":
+        return ["env", f"SDK={sdk / 'node'}", "node", str(HERE / "calls.mjs")]
+    classpath = os.pathsep.join([str(classes), *map(build_java_classpath, ("spring-boot-starter", "core"))])
+    if not classes.exists():
+        sources = [*sdk.glob("java/*/src/main/**/*.java"), *HERE.glob("*.java")]
+        javac = ["javac", *(f"-J{option}" for option in SMALL_JVM)]
+        subprocess.run([*javac, "-proc:none", "-cp", classpath, "-d", classes, *sources], check=True)
+    # Under load, the client of JDK 17 now and then closes a pooled connection that it has just reused.
+    resend = "-Djdk.httpclient.enableAllMethodRetry"
+    return ["java", *SMALL_JVM, "-Dcalls=200", resend, "-cp", classpath, "Calls"]
 
 
 def measure(language: str, size_kb: int, rounds: int, classes: Path) -> dict[str, list[tuple[float, ...]]]:
@@ -47,7 +62,7 @@ def measure(language: str, size_kb: int, rounds: int, classes: Path) -> dict[str
         settings = [json.dumps({"contracts": {"api": contract}, "tracing": TRACING}) for contract in (rest, graphql)]
         body = json.dumps({"query": query, "variables": {"ids": ids}})
         variables = [f"BODY={body}", f"ANSWER={answer}", f"GRAPHQL_SETTINGS={settings[1]}"]
-        command = build_command(language, PROJECT / "sdk", classes)
+        command = build_command(language, classes)
         return run_rounds(["env", *variables, *command], settings[0], rounds, url)
 
 
@@ -67,7 +82,7 @@ def report(languages: list[str], rounds: int, classes: Path) -> Iterator[str]:
                 ratios = [[row[column + 2] / row[column] for row in times] for column in (2, 3)]
                 worst[f"{client} at {size_kb} kB"] = max(map(statistics.median, ratios))
                 yield f"| {LANGUAGES[language]}, {client} | {size_kb} kB | {' | '.join(map(format_ratios, ratios))} |"
-    yield f"\n{performance.name_misses(worst, GOAL)} The load was {os.getloadavg()[0]:.1f}."
+    yield f"\n{goals.name_misses(worst, GOAL)} The load was {os.getloadavg()[0]:.1f}."
 
 
 if __name__ == "__main__":

@@ -1,0 +1,1 @@
+"""Says which results of a benchmark miss its goal."""
