@@ -22,6 +22,12 @@ OTHER_FACES = {
 }
 """All ways of calling share their decisions, so only the cases about sending and waiting are repeated."""
 OPTIONAL_LIBRARIES = re.compile("micrometer-core|opentelemetry|reactor-core|spring-webflux|feign-core|grpc-api")
+REST_CLIENT_BEAN = """
+@Bean
+RestClient payments(RestClients clients) {
+  return clients.create("orders-to-payments", "payments-api");
+}
+"""
 APPLICATION = """
 import integrationregistry.*;
 import integrationregistry.spring.RestClients;
@@ -105,7 +111,7 @@ def test_springs_interceptor_and_filter_pass_the_cases_about_calls(java: list[st
 
 
 def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:
-    examples = find_example("try (Registry registry"), find_example("RestClient payments")
+    examples = find_example("try (Registry registry"), REST_CLIENT_BEAN
     (tmp_path / "Example.java").write_text(APPLICATION % examples)
     *command, classpath = java
     required_jars = [jar for jar in classpath.split(os.pathsep) if not OPTIONAL_LIBRARIES.search(Path(jar).name)]

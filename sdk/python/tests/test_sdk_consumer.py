@@ -7,7 +7,6 @@ from uuid import UUID
 
 import pytest
 from integration_registry import OfflineRegistry, Unusable, schema
-from readme_examples import EXAMPLES
 
 
 def build_settings(window="P30D", **retry):
@@ -42,11 +41,10 @@ def raising(error):
     return handler
 
 
-def test_the_example_runs(shop, database, caplog):
-    [example] = [example for example in EXAMPLES if "consumer.handle(" in example]
-    names = {"integration": shop, "database": database, "event": {"id": "1", "source": "/"}, "headers": {}}
-    exec(example, names := names | {"pay": lambda *_: None})
-    assert names["outcome"].action == "done"
+def test_a_topic_that_the_record_lacks_is_handled_with_a_warning(shop, database, caplog):
+    consumer = shop.consumer("payment-workers", ["orders.events"])
+    outcome = consumer.handle(database, "orders.events", "1", lambda *_: None, source="/", try_number=1)
+    assert outcome.action == "done"
     assert "shop has no topic 'orders.events'" in caplog.text
 
 

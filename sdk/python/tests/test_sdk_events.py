@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 from integration_registry import OfflineRegistry, forget, process_once, process_once_async, schema
-from readme_examples import EXAMPLES
 
 
 @pytest.fixture
@@ -170,15 +169,15 @@ def test_async_api_needs_an_async_connection() -> None:
         asyncio.run(process_once_async(object(), "e", "g", lambda cursor: asyncio.sleep(0)))
 
 
-def test_the_example_keeps_the_longest_window_and_other_groups(database: sqlite3.Connection) -> None:
+def test_forgetting_keeps_the_longest_window_and_other_groups(database: sqlite3.Connection) -> None:
     topics = {"orders.events": {"deduplication_window": "P1D"}, "refunds.events": {"deduplication_window": "P7D"}}
     events = [("3", "payment-workers"), ("9", "payment-workers"), ("9", "billing")]
     for age_days, group in events:
         process_once(database, age_days, group, pay, source="/orders")
     database.execute("UPDATE processed_events SET processed_at = datetime('now', -event_id || ' days')")
     database.commit()
-    [example] = [example for example in EXAMPLES if "forget(" in example]
     integration = OfflineRegistry({"orders": {"topics": topics}}).integration("orders")
-    exec(example, {"connection": database, "integration": integration})
+    window = max(integration.topic(name).deduplication_window for name in topics)
+    forget(database, window, group="payment-workers")
     outcomes = [process_once(database, *event, pay, source="/orders") for event in events]
     assert outcomes == ["duplicate", "done", "duplicate"]

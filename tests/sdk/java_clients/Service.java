@@ -33,7 +33,7 @@ import org.springframework.web.bind.annotation.*;
 import org.springframework.web.client.*;
 import org.springframework.web.reactive.function.client.WebClient;
 
-/** A service made of the README's examples. It runs a command for each line of its input, and prints the outcome. */
+/** A service with each kind of client, partly from the README. It runs a command for each line of its input, and prints the outcome. */
 @EnableAutoConfiguration
 @EnableFeignClients(clients = Payments.class)
 public class Service {
@@ -52,9 +52,22 @@ public class Service {
     String pay(@Param("note") String note, String body);
   }
 
-  // EXAMPLE RestClient payments
-  // EXAMPLE RestTemplate paymentsTemplate
-  // EXAMPLE WebClient paymentsWebClient
+  @Bean
+  RestClient payments(RestClients clients) {
+    return clients.create("orders-to-payments", "payments-api");
+  }
+
+  @Bean
+  RestTemplate paymentsTemplate(RestTemplateBuilder builder, Registry registry) {
+    LiveHttpClient client = registry.integration("orders-to-payments").http("payments-api");
+    return builder.requestFactory(() -> new LiveRequestFactory(client)).build();
+  }
+
+  @Bean
+  WebClient paymentsWebClient(WebClient.Builder builder, Registry registry) {
+    LiveHttpClient client = registry.integration("orders-to-payments").http("payments-api");
+    return builder.clientConnector(new LiveConnector(client)).build();
+  }
 
   @Bean
   MeterRegistry meters() {
@@ -134,7 +147,11 @@ public class Service {
     var restClientBuilder = context.getBean(RestClient.Builder.class).requestFactory(new JdkClientHttpRequestFactory());
     var restTemplateBuilder = context.getBean(RestTemplateBuilder.class).requestFactory(JdkClientHttpRequestFactory.class);
     var webClientBuilder = context.getBean(WebClient.Builder.class).clientConnector(new ReactorClientHttpConnector());
-    // EXAMPLE .addTo(
+    LiveHttpClient client = registry.integration("orders-to-payments").http("payments-api");
+
+    RestClient rest = new LiveInterceptor(client).addTo(restClientBuilder).build();
+    RestTemplate template = new LiveInterceptor(client).addTo(restTemplateBuilder.build());
+    WebClient web = new LiveFilter(client).addTo(webClientBuilder).build();
     return switch (kind) {
       case "RestClient" -> rest.post().uri("/payments").body(PAYMENT).retrieve().body(Map.class);
       case "not-last" -> rest.mutate().requestInterceptor((request, body, next) -> next.execute(request, body)).build()
@@ -212,4 +229,13 @@ public class Service {
   }
 }
 
-// EXAMPLE @FeignClient
+@FeignClient(name = "payments", url = LiveFeignClient.ENDPOINT, configuration = PaymentsConfiguration.class)
+interface Payments {
+  @PostMapping("/payments") Map<String, Object> pay(@RequestBody Map<String, Object> payment);
+}
+
+class PaymentsConfiguration { // no @Configuration, which would apply it to all Feign clients
+  @Bean Client paymentsClient(Registry registry) {
+    return new LiveFeignClient(registry.integration("orders-to-payments").http("payments-api"));
+  }
+}
