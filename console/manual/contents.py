@@ -15,6 +15,7 @@ BESIDE_THE_MANUAL = {
     "sdk/node/README.md": "Node.js",
     "CHANGELOG.md": "Changelog",
     "UPGRADING.md": "Upgrading",
+    "docs/adr/README.md": "Decisions",
 }
 
 
