@@ -1,11 +1,11 @@
-"""Writes what follows from the code: the references of settings, fields and licences, and Compose's settings."""
+"""Writes what follows from the code: the references of settings and fields, and Compose's settings."""
 
 import ast
 import re
 from collections.abc import Iterator
 from functools import cache
 
-from server import record_reference, sbom
+from server import record_reference
 from server.config.variables import VARIABLES
 from server.places import PROJECT
 
@@ -44,11 +44,6 @@ def build_settings_files() -> dict[str, str]:
     return table | _replace_in_file("docker-compose.yml", r"(?<=&settings\n)(?:  .*\n)*", passed_through)
 
 
-def build_licenses_file() -> dict[str, str]:
-    rows = "".join(f"| {name} | {sbom.get_license(package)} |\n" for name, package in sbom.list_packages().items())
-    return _replace_in_file("docs/reference/licences.md", TABLE, rows)
-
-
 def _build_rows() -> Iterator[str]:
     for name in VARIABLES | collect_defaults():
         description = VARIABLES.get(name)
@@ -76,7 +71,5 @@ def _replace_in_file(file: str, pattern: str, new: str) -> dict[str, str]:
 
 
 if __name__ == "__main__":
-    for path, content in (
-        build_settings_files() | build_licenses_file() | {record_reference.PAGE: record_reference.build_page()}
-    ).items():
+    for path, content in (build_settings_files() | {record_reference.PAGE: record_reference.build_page()}).items():
         (PROJECT / path).write_text(content, "utf-8")

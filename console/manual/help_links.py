@@ -92,7 +92,7 @@ ROUTES_BY_PAGE = {
     "../UPGRADING.md#defaults-of-060": ("/organisation/earlier-defaults/",),
     "operate/troubleshooting.md#the-self-check": ("/problems/self-check/",),
     "operate/install.md#set-up-your-organisation": ("/set-up/", "/organisation/", "/tags/"),
-    "reference/exports.md": (f"{INTEGRATION}/exports/",),
+    "reference/records-api.md#exports": (f"{INTEGRATION}/exports/",),
 }
 """The beginnings of the routes that each page in `docs` explains. A star stands for a parameter. The longest
 beginning counts, and "/" is only the inbox."""

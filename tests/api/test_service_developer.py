@@ -55,7 +55,7 @@ def list_table_fields() -> set[str]:
 def test_guide_table_names_every_setting() -> None:
     policy_fields = {f"{name}.{field}" for name, part in LIVE_PARTS.items() for field in part.model_fields}
     contract_fields = set(ContractSettings.model_fields) - set(LIVE_PARTS) - {"consumer", "provider", "graphql"}
-    contract_fields |= {"graphql.retries_only_queries", "graphql.operations"}
+    contract_fields |= {"graphql.retries_only_queries", "graphql.operations", "graphql.caller_error_codes"}
     # Clients read `delays_ms` instead of the values it is computed from. The row of the limits covers their actions.
     delay_inputs = {f"retry.{field}" for field in WAIT_SETTINGS}
     limit_actions = {field for field in policy_fields if re.fullmatch(r"rate_limit\.\w+_action", field)}

@@ -59,15 +59,6 @@ def test_every_setting_is_in_the_reference_and_in_compose() -> None:
         assert (PROJECT / file).read_text(encoding="utf-8") == text, "run .venv/bin/python -m server.references"
 
 
-def test_every_package_is_in_the_list_of_licences() -> None:
-    licenses = (PROJECT / "docs/reference/licences.md").read_text(encoding="utf-8")
-    # Packages with a marker depend on the system or the version of Python.
-    always = re.findall(r"^([a-z0-9-]+)\S*==\S+ \\$", (PROJECT / "requirements/embedded.txt").read_text(), re.MULTILINE)
-    assert always and [name for name in always if f"| {name} |" not in licenses] == [], (
-        "run .venv/bin/python -m server.references"
-    )
-
-
 def test_every_metric_is_in_the_reference() -> None:
     reference = (PROJECT / "docs/reference/metrics.md").read_text(encoding="utf-8")
     metric_names = {

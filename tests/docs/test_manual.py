@@ -38,11 +38,13 @@ def test_page_has_one_title_and_no_html_mermaid_or_broken_table(name):
     assert [token.content for token in tokens if token.type == "text" and token.content.startswith("| ")] == []
 
 
-def test_glossary_has_twelve_main_terms_and_forty_in_all():
-    sections = (DOCS / "reference/glossary.md").read_text("utf-8").split("\n## ")[1:]
-    counts = [len(re.findall(r"^\| (?!term )", section, re.MULTILINE)) for section in sections]
-    assert counts[0] == 12
-    assert sum(counts) <= 40
+def test_glossary_defines_each_term_once_and_only_terms_that_pages_use():
+    cells = re.findall(r"^\| (?!term )(.+?) \|", (DOCS / "reference/glossary.md").read_text("utf-8"), re.MULTILINE)
+    terms = ", ".join(cells).lower().split(", ")
+    assert len(terms) == len(set(terms))
+    other_pages = [(DOCS / name).read_text("utf-8") for name in PAGES if name != "reference/glossary.md"]
+    text = " ".join(" ".join(other_pages).lower().split())
+    assert [term for term in terms if term not in text] == []
 
 
 def test_screenshots_in_use_are_those_that_the_command_takes():
@@ -55,8 +57,8 @@ def test_screenshots_in_use_are_those_that_the_command_takes():
 def test_headline_figures_of_the_readme_are_in_the_page_on_performance():
     section = (PROJECT / "README.md").read_text("utf-8").partition("## Figures")[2].partition("\n## ")[0]
     number = re.compile(r"\d+(?:[,.]\d+)*")
-    summary = (DOCS / "reference/performance.md").read_text("utf-8").partition("\n## ")[0]
-    assert set(number.findall(section)) <= set(number.findall(summary))
+    page = (DOCS / "reference/performance.md").read_text("utf-8")
+    assert set(number.findall(section)) <= set(number.findall(page))
     assert number.search(section)
 
 

@@ -48,7 +48,7 @@ def test_every_page_is_reached_from_the_contents_and_no_link_is_dead(client, ann
         assert [name for name, count in Counter(document.ids).items() if count > 1] == [], url
         assert document.inline_styles == [], url
     unreached = {path for path in files.list_pages().values() if files.find_url(path) not in documents}
-    assert {path for path in unreached if not path.startswith("docs/adr/")} <= {"SECURITY.md"}
+    assert unreached <= {"SECURITY.md"}
 
 
 def test_a_page_needs_no_account_and_no_database(client):
