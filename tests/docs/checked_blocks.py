@@ -9,7 +9,7 @@ CALLS = {
     "rules": find_block("connect/alerts.md", "curl"),
     "delivery": find_block("design/files.md"),
     "lists": find_block("administer/configuration.md", "api()"),
-    "export": find_block("reference/records-api.md"),
+    "export": find_block("reference/records-api.md", "exports/openapi"),
     "report": find_block("reference/live-settings.md", "curl"),
     "draft": find_block("reference/records-api.md", "PUT"),
     "import": find_block("reference/records-api.md", "left_out"),

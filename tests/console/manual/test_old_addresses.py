@@ -62,9 +62,10 @@ def test_the_links_of_released_sdks_reach_their_anchors(client):
     assert [url for url in urls if is_dead(client, url)] == []
 
 
-def test_links_in_templates_and_the_guide_need_no_redirect(client):
+def test_links_in_templates_and_guides_need_no_redirect(client):
     sources = "".join(path.read_text() for path in list_templates())
     urls = [f"/manual/{address}/{anchor}" for address, anchor in TEMPLATE_LINK.findall(sources)]
     urls += re.findall(r"\((/manual/[^)]+)\)", (PROJECT / "api/guide/introduction.md").read_text())
+    urls += re.findall("`(/manual/[^`]+)`", (PROJECT / "sdk/python/README.md").read_text())
     assert len(urls) > 5
     assert [url for url in urls if is_dead(client, url) or client.get(url).status_code != 200] == []
