@@ -67,6 +67,7 @@ def build_title(code: str, cause: str, system_names: dict[str, str]) -> str:
 
 
 def _build_row(group: Any, title: str, own_counts: Counter[str], own: OwnRecords) -> ActionRow:
+    """The row names one of the reader's integrations: one that they consume, and then the one with most findings."""
     query = {"source": "findings", "rule": group.code, "cause": group.cause}
     first = min(own_counts, key=lambda slug: (slug not in own.consumed_slugs, -own_counts[slug], slug), default="")
     return ActionRow(

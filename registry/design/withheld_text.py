@@ -47,6 +47,7 @@ class WithheldText:
         return text
 
     def _is_cut_off(self, length: int, following: str) -> bool:
+        """A beginning is withheld if it was shortened, or is that of a key. Any other needs half of the text."""
         if following == "…":
             return True
         if KEY_BEGINNING.match(self.text):

@@ -175,6 +175,11 @@ class Timetable:
                 after = _find_end(after.astimezone(self.run_zone).date(), self.run_zone)
 
     def _find_opening(self, scheduled_at: datetime, due_at: datetime, previous: Run | None) -> datetime:
+        """Return the time from which an arriving file counts for this run.
+
+        That is the start of its day, or three hours before its time if that is earlier. Until halfway between the
+        previous deadline and this run, a file still counts for the previous run.
+        """
         midnight = scheduled_at.astimezone(self.run_zone).replace(hour=0, minute=0).astimezone(UTC)
         earliest = min(midnight, scheduled_at - EARLINESS)
         if previous is None:

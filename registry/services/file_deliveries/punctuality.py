@@ -171,7 +171,11 @@ class FileHistory:
 
 
 def _choose_run(runs: list[FileRun], arrival: Arrival, pattern: str) -> FileRun | None:
-    """A file counts for the last run that has opened. If that has its file, a new name can be an earlier run's."""
+    """A file counts for the last run that has opened. If that has its file, a new name can be an earlier run's.
+
+    If Monday's and Tuesday's runs both wait, the first file counts for Tuesday and the second for Monday. A dated name
+    that is sent again counts once.
+    """
     candidates = [run for run in runs if run.opens_at <= arrival.at < run.closes_at]
     if not candidates:
         return None
@@ -188,6 +192,7 @@ def _choose_run(runs: list[FileRun], arrival: Arrival, pattern: str) -> FileRun 
 
 
 def _select_by_name(runs: list[FileRun], stamp: dict[str, str]) -> list[FileRun]:
+    """Among several runs with the name's date, a round time in the name decides. Otherwise all of them remain."""
     of_day = [run for run in runs if stamp and _fits(run.name_time, stamp, stamp.keys() - "HMS")]
     return [run for run in of_day if _fits(run.name_time, stamp, _list_naming_letters(stamp))] or of_day
 

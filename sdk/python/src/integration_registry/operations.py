@@ -46,7 +46,11 @@ def _match_endings(contract: Contract, method: str, path: str) -> dict[str, Cont
 def _guess_settings(
     contract: Contract, method: str, path: str, base_path: str, matches: dict[str, Contract]
 ) -> Contract | None:
-    """Return the settings of the listed operation with most segments, unless the base URL shows a better one."""
+    """Return the settings of the listed operation with most segments, unless the base URL shows a better one.
+
+    The guess can be wrong. `/gateway/status` gets the settings of `/{id}/status` if that is listed beside `/status`.
+    An unlisted `/reports/7/status` gets those of `/status`, because `/reports/7` may be a gateway's prefix.
+    """
     relative_path = path.removeprefix(base_path) if _is_below(path, base_path) else path
     endpoint_path = urlsplit(contract.endpoint or "").path.rstrip("/")
     if endpoint_path and _is_below(relative_path, endpoint_path):
