@@ -39,7 +39,8 @@ def list_links_of_released_sdks():
     for file in RELEASED_FOLDER.glob("*gz"):
         folder = "sdk/java" if "java" in file.name else "sdk/node"
         with tarfile.open(file) as archive:
-            pages = [archive.extractfile(name).read().decode() for name in archive.getnames() if name.endswith(".md")]
+            members = [archive.extractfile(name) for name in archive.getnames() if name.endswith(".md")]
+            pages = [member.read().decode() for member in members if member]
         for target, anchor in re.findall(r"\]\(([\w./-]+\.md)(#[\w-]+)?\)", "".join(pages)):
             path = posixpath.normpath(f"{folder}/{target}")
             address = path.removeprefix("docs/").removesuffix(".md").removesuffix("/README")
