@@ -45,7 +45,7 @@ class ScenarioReport(Shape):
     version: Text = Field(default="", examples=["1.2"])
     """A version such as 1.2, or draft or in-force. Default: the version in force."""
     results: Annotated[list[NewScenarioResult], Field(min_length=1, max_length=MAX_RESULTS)]
-    """The results. They replace earlier ones of the same scenarios, except failed tests from JUnit files."""
+    """The results. They replace earlier ones of the same scenarios, except failed tests that someone else reported."""
 
 
 class ScenarioResult(Shape):
@@ -97,7 +97,9 @@ class JunitReceipt(ScenarioResults):
     unmatched_tests: list[str]
     """The tests whose names state no scenario."""
     unmatched_failures: list[str]
-    """Those of them that failed, and suites that crashed. `require_results` refuses until they have run well."""
+    """Those of them that failed, and suites that crashed. A failed test without a scenario stops no release."""
+    crashes: list[str]
+    """What failed as a whole, such as a class or a file. `require_results` refuses until it has run again."""
     skipped_tests: list[str]
     """The tests of a scenario that did not run. They count for nothing."""
 
@@ -136,7 +138,7 @@ class ScenarioResultList(Endpoint):
         report = bodies.parse_body(request, ScenarioReport)
         version = _get_version(owner, report.version)
         results = [ReportedResult(**new_result.model_dump()) for new_result in report.results]
-        scenario_results.report(owner, version, results, by=by)
+        scenario_results.report_explicitly(owner, version, results, by=by)
         return _serialize_results(version)
 
 

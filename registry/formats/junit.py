@@ -17,8 +17,12 @@ _WORD_START = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
 _WORD = re.compile(r"\d+|[^\W\d_]+")
 _SET_UP_NAMES = ("", "initializationError", "executionError", "classMethod")
 """How Surefire and Gradle name the failure of a whole class."""
-_SUITE_FAILURE = re.compile(r'TestMain$|.*"(before|after) (all|each)" hook')
-"""How gotestsum and Mocha name that of a suite."""
+_SUITE_FAILURE = re.compile(r'TestMain$|.*"(before|after) (all|each)" hook|.*Test execution failure: could be caused')
+"""How gotestsum, Mocha and jest name that of a suite."""
+_UNITTEST_HOOK = re.compile(r"(?:setUp|tearDown)(?:Class|Module) \((.+)\)")
+_SCRIPT = re.compile(r".+\.[cm]?[jt]s")
+_BLOCK_SEPARATOR = " > "
+"""Vitest writes it after each `describe` block in a test's name."""
 ANY_PLACE = ""
 Outcome = Literal["passed", "failed", "skipped"]
 
@@ -52,7 +56,11 @@ class Case:
 
     def list_enclosing_places(self) -> list[str]:
         packages = [self.class_name[: separator.start()] for separator in re.finditer(r"[.$]", self.class_name)]
-        return [ANY_PLACE, self.suite, self.file, self.class_name, *packages]
+        blocks = map(self.name_block, self.name.split(_BLOCK_SEPARATOR)[:-1])
+        return [ANY_PLACE, self.suite, self.file, self.class_name, *packages, *blocks]
+
+    def name_block(self, block: str) -> str:
+        return f"{self.class_name}: {block}"
 
     @property
     def label(self) -> str:
@@ -76,11 +84,11 @@ def parse(text: str) -> list[Case]:
         own_cases = [_read_case(element, suite, path) for element in suite.iterfind("{*}testcase")]
         if own_cases and suite.find("{*}properties/{*}property[@name='go.version']") is not None:
             own_cases = _merge_reruns(own_cases)
-        elif suite.get("name") == "pytest":
+        elif suite.get("name") == "pytest" or root.get("name") == "pytest tests":
             # It writes a failed try like a pass if a rerun follows.
             skipped_labels = {case.label for case in own_cases if case.outcome == "skipped"}
             own_cases = [case for case in own_cases if case.outcome != "passed" or case.label not in skipped_labels]
-        cases += own_cases
+        cases += _mark_crashed_blocks(own_cases)
     return cases
 
 
@@ -104,8 +112,10 @@ def _read_case(element: Element, suite: Element, suite_path: str) -> Case:
         suite_path=suite_path,
         file=element.get("file", "")[:MAX_NAME_LENGTH],
     )
-    if case.suite == "pytest" and not case.label:
-        return replace(case, name="pytest was interrupted", outcome="failed", crashed_place=ANY_PLACE)
+    if not case.label:
+        # pytest writes this, also if its suite has another name.
+        runner = "pytest" if case.suite == "pytest" else "The run"
+        return replace(case, name=f"{runner} was interrupted", outcome="failed", crashed_place=ANY_PLACE)
     if case.outcome == "failed":
         return replace(case, crashed_place=_find_crashed_place(case, element))
     return case
@@ -114,6 +124,15 @@ def _read_case(element: Element, suite: Element, suite_path: str) -> Case:
 def _find_crashed_place(case: Case, element: Element) -> str | None:
     if element.find("{*}error[@message='collection failure']") is not None:
         return f"{case.class_name}.{case.name}".lstrip(".")
+    if (case.class_name, case.name) == ("pytest", "internal"):
+        return ANY_PLACE
+    if _SCRIPT.fullmatch(case.name) and element.find("{*}failure[@message='test failed']") is not None:
+        # Node.js names the file by its whole path, which differs between machines.
+        return ANY_PLACE
+    if case.class_name == "unittest.loader._FailedTest":
+        return case.name
+    if hook := _UNITTEST_HOOK.fullmatch(case.name):
+        return hook[1]
     if case.class_name == "Test suite failed to run":
         # Unless jest names the file of each test, no later report shows that this one has run.
         return case.file or ANY_PLACE
@@ -122,6 +141,21 @@ def _find_crashed_place(case: Case, element: Element) -> str | None:
     if _SUITE_FAILURE.match(case.name):
         return case.suite
     return None
+
+
+def _mark_crashed_blocks(cases: list[Case]) -> list[Case]:
+    """Vitest writes a failed `beforeAll` or `afterAll` as a test with the name of its block, without the outer ones."""
+    blocks = {block for case in cases for block in case.name.split(_BLOCK_SEPARATOR)[:-1]}
+    all_names = "\n".join(_BLOCK_SEPARATOR + case.name for case in cases)
+    marked_cases = []
+    for case in cases:
+        last_part = case.name.rpartition(_BLOCK_SEPARATOR)[2]
+        may_be_block = case.outcome == "failed" and last_part in blocks
+        if may_be_block and f"{_BLOCK_SEPARATOR}{case.name}{_BLOCK_SEPARATOR}" in all_names:
+            marked_cases.append(replace(case, crashed_place=case.name_block(last_part)))
+        else:
+            marked_cases.append(case)
+    return marked_cases
 
 
 def _merge_reruns(cases: list[Case]) -> list[Case]:

@@ -78,11 +78,11 @@ class ScenarioResult(models.Model):
 
 
 class FailedTest(models.Model):
-    """A test that failed for a version, and that its reporter hasn't seen pass for that version since."""
+    """A test that failed for a version, and that hasn't passed for that version since."""
 
     revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
     scenario = models.CharField(max_length=300, blank=True)
-    """The title. Empty if the test matches none, or a whole class, module, package or file has crashed."""
+    """The title. Empty if a whole class, module, package or file has crashed. 0.10.0 also stored tests without one."""
     key = models.CharField(max_length=64)
     """The hash of the test's whole name, or of that place."""
     detail = models.CharField(max_length=300)

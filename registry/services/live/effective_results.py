@@ -78,11 +78,11 @@ def end_removed(revision: Revision) -> None:
     titles = hash_tests(to_version(revision))
     is_kept = Q(revision__integration=revision.integration_id, removed_in=None)
     ScenarioResult.objects.filter(is_kept).exclude(scenario__in=titles).update(removed_in=revision.number)
-    removed_ids = [test.pk for test in FailedTest.objects.filter(is_kept) if not _find_titles(test, titles)]
+    removed_ids = [test.pk for test in FailedTest.objects.filter(is_kept) if not find_titles(test, titles)]
     FailedTest.objects.filter(pk__in=removed_ids).update(removed_in=revision.number)
 
 
-def _find_titles(test: FailedTest, titles: Collection[str]) -> list[str]:
+def find_titles(test: FailedTest, titles: Collection[str]) -> list[str]:
     """Return the test's scenarios. A reworded one keeps the failure if its title is still in the test's name."""
     if not test.scenario or test.scenario in titles:
         return [test.scenario]
@@ -135,7 +135,7 @@ def _apply_failed_tests(results: dict[str, EffectiveResult], version: Version, t
     tests_by_title = defaultdict(list)
     titles = hash_tests(version)
     for test in tests:
-        for title in _find_titles(test, titles):
+        for title in find_titles(test, titles):
             tests_by_title[title].append(test)
     unmatched = tests_by_title[""]
     for title in titles:

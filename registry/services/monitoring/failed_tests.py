@@ -1,4 +1,4 @@
-"""Keeps a failed test until its reporter sees it pass, or an owner dismisses it."""
+"""Keeps a failed test until it passes, or an owner dismisses it (ADRs 73 and 74)."""
 
 from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
@@ -11,7 +11,7 @@ from registry.models import FailedTest, Integration, LivePeriod, Person, Revisio
 from registry.models.monitoring.scenarios import RETENTION
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.live.effective_results import hash_tests, select_failed_tests
+from registry.services.live.effective_results import find_titles, hash_tests, select_failed_tests
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
 from registry.support.shortening import shorten
@@ -25,28 +25,52 @@ def store_run(
 ) -> bool:
     """Return whether the run changed anything. The caller holds the integration's lock."""
     revision = version.revision
-    is_own = Q(system=by) if isinstance(by, System) else Q(person=by)
-    earlier_tests = select_failed_tests([revision.integration_id]).filter(is_own)
+    earlier_tests = select_failed_tests([revision.integration_id])
     failed_keys = {failure.key for failure in failures}
-    replaced_tests, passed_ids = {}, []
-    for test in earlier_tests:
-        if test.key not in passed_keys and test.key not in failed_keys:
-            continue
-        if test.revision_id == revision.pk:
-            replaced_tests[test.scenario, test.key] = test
-        elif test.counts_for(revision):
-            # If it fails again, the new row takes over from this version on.
-            passed_ids.append(test.pk)
+    replaced_tests, ended_tests = {}, []
+    for test in earlier_tests.filter(_is_reported_by(by)):
+        # If it fails again, the new row takes over from this version on.
+        if test.key in passed_keys or test.key in failed_keys:
+            ended_tests.append(test)
+            if test.revision_id == revision.pk:
+                replaced_tests[test.scenario, test.key] = test
+    # A person tries a test once, and leaves the next run to CI. Two pipelines may have different tests of one name.
+    for test in earlier_tests.filter(person__is_machine=False).exclude(_is_reported_by(by)):
+        if test.key in passed_keys:
+            ended_tests.append(test)
     repairs = _find_later_designs(version) if failures else {}
     for failure in failures:
         failure.passed_in_id = repairs.get(failure.scenario)
         if replaced := replaced_tests.get((failure.scenario, failure.key)):
             failure.passed_in_id = replaced.passed_in_id if failure.passed_in_id else None
             failure.removed_in = replaced.removed_in
-    FailedTest.objects.filter(pk__in=[test.pk for test in replaced_tests.values()]).delete()
-    FailedTest.objects.filter(pk__in=passed_ids).update(passed_in=revision)
+    has_ended_tests = _end(ended_tests, revision)
     FailedTest.objects.bulk_create(failures, batch_size=1_000)
-    return bool(failures or replaced_tests or passed_ids)
+    return bool(failures) or has_ended_tests
+
+
+def end_own(version: Version, passed_titles: set[str], *, by: Person | System) -> None:
+    """End the reporter's failures of scenarios that it says have passed. The caller holds the integration's lock."""
+    all_titles = hash_tests(version)
+    ended_tests = []
+    for test in select_failed_tests([version.revision.integration_id]).filter(_is_reported_by(by)):
+        titles = find_titles(test, all_titles)
+        if titles and passed_titles.issuperset(titles):
+            ended_tests.append(test)
+    _end(ended_tests, version.revision)
+
+
+def _is_reported_by(reporter: Person | System) -> Q:
+    return Q(system=reporter) if isinstance(reporter, System) else Q(person=reporter)
+
+
+def _end(tests: Sequence[FailedTest], revision: Revision) -> bool:
+    """Return whether one of them counted. A failure of an earlier version still counts for that version."""
+    own_ids = [test.pk for test in tests if test.revision_id == revision.pk]
+    inherited_ids = [test.pk for test in tests if test.revision_id != revision.pk and test.counts_for(revision)]
+    FailedTest.objects.filter(pk__in=own_ids).delete()
+    FailedTest.objects.filter(pk__in=inherited_ids).update(passed_in=revision)
+    return bool(own_ids or inherited_ids)
 
 
 def _find_later_designs(version: Version) -> dict[str, int]:

@@ -24,6 +24,7 @@ class Receipt:
     stored: dict[str, scenario_results.Outcome] = field(default_factory=dict)
     unmatched_tests: list[str] = field(default_factory=list)
     unmatched_failures: list[str] = field(default_factory=list)
+    crashes: list[str] = field(default_factory=list)
     skipped_tests: list[str] = field(default_factory=list)
 
 
@@ -62,11 +63,12 @@ def report(
     results = [_summarize(title, own_cases, url) for title, own_cases in cases_by_title.items()]
     now = timezone.now()
     reporter = {"system" if isinstance(by, System) else "person": by}
+    crashes = [case for case in cases if case.crashed_place is not None]
     failures = [
         FailedTest(
             revision=version.revision, scenario=title, key=key, detail=name, url=url, reported_at=now, **reporter
         )
-        for (title, key), name in _index_failures(cases_by_title, unmatched_failures).items()
+        for (title, key), name in _index_failures(cases_by_title, crashes).items()
     ]
     passed_keys = _list_passed_keys(cases)
     with transaction.atomic():
@@ -78,15 +80,16 @@ def report(
             )
     receipt.stored = {summary.scenario: summary.outcome for summary in results}
     receipt.unmatched_failures = list(dict.fromkeys(case.failure_label for case in unmatched_failures))
+    receipt.crashes = list(dict.fromkeys(case.failure_label for case in crashes))
     return receipt
 
 
 def _index_failures(
-    cases_by_title: Mapping[str, list[junit.Case]], unmatched_failures: list[junit.Case]
+    cases_by_title: Mapping[str, list[junit.Case]], crashes: list[junit.Case]
 ) -> dict[tuple[str, str], str]:
-    """Return the name of each failure, by its scenario and key."""
+    """Return the name of each failure, by its scenario and key. A crash may belong to any scenario, so it has none."""
     failures = {}
-    for title, cases in (*cases_by_title.items(), ("", unmatched_failures)):
+    for title, cases in (*cases_by_title.items(), ("", crashes)):
         for case in cases:
             if case.crashed_place is not None:
                 failures["", _hash_place(case.crashed_place)] = case
@@ -101,7 +104,10 @@ def _list_passed_keys(cases: list[junit.Case]) -> set[str]:
     for case in cases:
         if case.outcome != "skipped" and case.crashed_place is None:
             places.update(case.list_enclosing_places())
-    return {_hash_test(case) for case in cases if case.outcome == "passed"} | set(map(_hash_place, places))
+    places -= {case.crashed_place for case in cases}
+    passed_keys = {_hash_test(case) for case in cases if case.outcome == "passed"}
+    failed_keys = {_hash_test(case) for case in cases if case.outcome == "failed"}
+    return (passed_keys - failed_keys) | set(map(_hash_place, places))
 
 
 def _hash_test(case: junit.Case) -> str:

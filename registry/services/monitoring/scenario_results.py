@@ -22,6 +22,7 @@ from registry.models import (
     Version,
     to_version,
 )
+from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import effective_results
 from registry.services.live.effective_results import hash_tests, load_version_results
@@ -110,6 +111,17 @@ def report(
         event_data["unmatched_failures"] = unmatched_failure_count
     subject = f"integration/{integration.slug}"
     events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
+
+
+@transaction.atomic
+def report_explicitly(
+    integration: Integration, version: Version, results: Sequence[ReportedResult], *, by: Person | System
+) -> None:
+    """Store results that are about whole scenarios, unlike those of a JUnit file or a Pact broker."""
+    locks.lock_integration(integration.pk)
+    report(integration, version, results, by=by)
+    passed_titles = {reported.scenario.strip() for reported in results if reported.outcome == "passed"}
+    failed_tests.end_own(version, passed_titles, by=by)
 
 
 @transaction.atomic

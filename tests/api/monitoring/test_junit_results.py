@@ -105,6 +105,20 @@ def test_a_pass_names_the_test_that_is_still_failed(run, tmp_path, capsys):
     assert "still failed for ann: anOrderIsPaidLate" in capsys.readouterr().out
 
 
+def test_an_explicit_pass_names_the_test_that_someone_else_saw_fail(run, approved, cora, capsys):
+    files = {"a.xml": '<testsuite><testcase name="anOrderIsPaid"><error/></testcase></testsuite>'}
+    junit_reports.report(approved, to_version(approved.in_force), files, by=cora)
+    assert run("report", "--scenario", PAID, "--passed") == 0
+    assert "still failed for cora: anOrderIsPaid\n  a renamed or deleted test stays failed" in capsys.readouterr().out
+
+
+def test_a_failed_test_without_a_scenario_gives_a_warning(run, tmp_path, capsys):
+    (tmp_path / "a.xml").write_text('<testsuite><testcase name="pdfFooter"><error/></testcase></testsuite>')
+    (tmp_path / "b.xml").write_text(PASSING, "utf-8")
+    assert run("report", "--junit", "a.xml", "b.xml") == 0
+    assert "warning: a failed test that matches no scenario" in capsys.readouterr().err
+
+
 def test_an_interrupted_run_is_a_failure(run, tmp_path, capsys):
     (tmp_path / "a.xml").write_text('<testsuite name="pytest"><testcase time="0.000"/></testsuite>')
     assert run("report", "--junit", "a.xml") == 1

@@ -6,6 +6,7 @@ import json
 import re
 import sys
 from pathlib import Path
+from typing import Any
 
 from .remote import Away, NotFound, Remote, Unauthorized, integration_path
 
@@ -63,6 +64,9 @@ def report(remote: Remote, args: argparse.Namespace) -> int:
         print(f"nothing is stored: {error}", file=sys.stderr)
         return 1
     print(f"{args.scenario}: {args.outcome}, version {stored.get('version', 'unknown')}")
+    for scenario in stored.get("scenarios", ()):
+        if args.outcome == "passed" and scenario["scenario"] == args.scenario.strip():
+            _print_lasting_failure(scenario)
     return 0
 
 
@@ -75,19 +79,30 @@ def _report_junit(remote: Remote, path: str, args: argparse.Namespace) -> int:
         print(f"matches no scenario: {name}")
     for name in receipt["skipped_tests"]:
         print(f"skipped: {name}")
-    for name in receipt.get("unmatched_failures", ()):
+    unmatched_failures = receipt.get("unmatched_failures", [])
+    # Registry 0.10.0 sends no crashes, and treats every such failure as one.
+    crashes = set(receipt.get("crashes", unmatched_failures))
+    for name in unmatched_failures:
         print(f"FAILED, and matches no scenario: {name}")
+    if not crashes.issuperset(unmatched_failures):
+        print("warning: a failed test that matches no scenario doesn't stop can-release", file=sys.stderr)
     for scenario in receipt["scenarios"]:
         title = scenario["scenario"]
         print(f"{title}: {receipt['stored'].get(title, 'not in this run')}, version {receipt['version']}")
-        if scenario["outcome"] == "failed" and receipt["stored"].get(title) != "failed":
-            print(f"  still failed for {scenario['reported_by']}: {scenario['detail'] or title}")
-    if not receipt["stored"] and receipt.get("unmatched_failures"):
+        if receipt["stored"].get(title) != "failed":
+            _print_lasting_failure(scenario)
+    if not receipt["stored"] and crashes:
         print("only the failures are stored: no test that ran has the title of a scenario in its name", file=sys.stderr)
         return 1
     if not receipt["stored"]:
         raise ValueError("no test that ran has the title of a scenario in its name")
     return 0
+
+
+def _print_lasting_failure(scenario: dict[str, Any]) -> None:
+    if scenario["outcome"] == "failed":
+        print(f"  still failed for {scenario['reported_by']}: {scenario['detail'] or scenario['scenario']}")
+        print("  a renamed or deleted test stays failed, as it may be in another shard: dismiss it under Test results")
 
 
 def _require_size(size: int) -> None:

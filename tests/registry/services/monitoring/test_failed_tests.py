@@ -12,14 +12,14 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.models import Event, Integration, System, to_version
+from registry.models import Event, Integration, Person, System, to_version
 from registry.services.authoring import corrections
 from registry.services.monitoring import failed_tests, junit_reports, scenario_results
 from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 from tests.console.browsing import sign_in, text
 from tests.registry.services.monitoring.pipeline import API, Pipeline, add_operation, fix_typo, hold_production
-from tests.registry.services.monitoring.sample_scenarios import PAID, SCENARIOS
+from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 pytestmark = pytest.mark.slow
 CONSUMER, PROVIDER = "order-service", "payment-service"
@@ -36,12 +36,12 @@ def pipeline(approved, ann, sign):
     return Pipeline(ann, sign, ann)
 
 
-def report(*runs, runner="pytest", system=CONSUMER, revision=None):
+def report(*runs, runner="pytest", system=CONSUMER, person=None, revision=None):
     integration = Integration.objects.get()
     files = {run: (Path(__file__).parent / "junit" / f"{runner}-{run}.xml").read_text() for run in runs}
     assert integration.in_force is not None
     version = to_version(revision or integration.in_force)
-    return junit_reports.report(integration, version, files, by=System.objects.get(slug=system))
+    return junit_reports.report(integration, version, files, by=person or System.objects.get(slug=system))
 
 
 @pytest.mark.parametrize("runner", ["pytest", "surefire", "jest", "gotestsum"])
@@ -145,23 +145,48 @@ def test_an_owner_dismisses_the_failures_that_they_saw(pipeline, approved, cora,
     assert pipeline.read_gate("tests") == "failed"
 
 
-def send(pipeline, *cases):
+def send(pipeline, *cases, suite="pytest"):
     """Each case is a test's name, and the element with its outcome."""
     elements = "".join(f'<testcase classname="shop" name="{name}">{outcome}</testcase>' for name, outcome in cases)
-    body = {"files": {"report.xml": f'<testsuite name="pytest">{elements}</testsuite>'}}
+    xml = f'<testsuites name="pytest tests"><testsuite name="{suite}">{elements}</testsuite></testsuites>'
+    body = {"files": {"report.xml": xml}}
     return pipeline.client.post(f"{API}/scenario-results/junit", body, content_type="application/json").json()
 
 
-def test_a_shard_of_the_same_class_ends_no_unmatched_failure(pipeline):
-    send(pipeline, ("rounding", "<failure/>"))
-    send(pipeline, (PAID, ""))
-    assert pipeline.read_gate("tests", require_results="true") == "failed"
-    send(pipeline, ("rounding", ""))
+def test_an_explicit_pass_ends_the_reporters_own_failures_from_its_version_on(pipeline):
+    hold_production()
+    send(pipeline, (f"{PAID} by card", "<failure/>"), (f"{PAID} in cash", "<failure/>"))
+    pipeline.approve(fix_typo)
+    pipeline.report(PAID, "failed")
+    report("cash-passes")
+    assert pipeline.read_gate("tests") == "failed"
+    pipeline.report(f" {PAID} ", "passed")
     assert pipeline.read_gate("tests", require_results="true") == "passed"
+    assert pipeline.read_gate("tests", version="1.0") == "failed"
 
 
-def test_a_try_before_a_skipped_rerun_is_no_pass(pipeline):
-    assert send(pipeline, (PAID, ""), (PAID, "<skipped/>"))["stored"] == {}
+def test_an_explicit_pass_ends_no_crash_and_no_other_scenario(pipeline):
+    pipeline.approve(lambda document: document["testing"].update(scenarios=SCENARIOS))
+    send(pipeline, (f"{PAID} although {FAILS}", "<failure/>"), ("initializationError", "<error/>"))
+    pipeline.report(PAID, "passed")
+    assert pipeline.read_results() == {PAID: "passed", FAILS: "failed"}
+    pipeline.report(FAILS, "passed")
+    assert pipeline.read_gate("tests") == "not_checked"
+
+
+@pytest.mark.parametrize(("is_machine", "state"), [(False, "passed"), (True, "failed")])
+def test_a_pass_of_the_same_test_ends_a_persons_failure(pipeline, cora, ann, is_machine, state):
+    report("card-fails", person=cora)
+    Person.objects.filter(pk=cora.pk).update(is_machine=is_machine, owner=ann if is_machine else None)
+    report("cash-passes")
+    assert pipeline.read_gate("tests") == "failed"
+    report("card-passes")
+    assert pipeline.read_gate("tests") == state
+
+
+@pytest.mark.parametrize("suite", ["pytest", "orders"])
+def test_a_try_before_a_skipped_rerun_is_no_pass(pipeline, suite):
+    assert send(pipeline, (PAID, ""), (PAID, "<skipped/>"), suite=suite)["stored"] == {}
 
 
 def test_a_failure_follows_a_reworded_title(pipeline):
