@@ -39,6 +39,7 @@ from api.live import (
 from api.monitoring import (
     alerts,
     badge,
+    failed_tests,
     file_deliveries,
     health,
     metrics,
@@ -116,6 +117,8 @@ urlpatterns = [
     path(f"{INTEGRATION}/can-retire", release_checks.CanRetire.as_view(), name="api-can-retire"),
     path(f"{INTEGRATION}/scenario-results", scenario_results.ScenarioResultList.as_view(), name="api-scenario-results"),
     path(f"{INTEGRATION}/scenario-results/junit", scenario_results.JunitResults.as_view(), name="api-junit-results"),
+    path(f"{INTEGRATION}/failed-tests", failed_tests.FailedTestList.as_view(), name="api-failed-tests"),
+    path(f"{INTEGRATION}/failed-tests/dismiss", failed_tests.Dismiss.as_view(), name="api-failed-tests-dismiss"),
     path(f"{INTEGRATION}/file-deliveries", file_deliveries.FileDeliveries.as_view(), name="api-file-deliveries"),
     path(f"{INTEGRATION}/rollouts", rollouts.RolloutList.as_view(), name="api-rollouts"),
     path(f"{INTEGRATION}/rollouts/<int:key>", rollouts.RolloutDetail.as_view(), name="api-rollout"),

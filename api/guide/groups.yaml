@@ -154,6 +154,8 @@
     list_scenario_results: List test scenarios and their results
     report_scenario_results: Report test results
     report_junit_results: Report JUnit XML files
+    list_failed_tests: List the failed tests that stop a release
+    dismiss_failed_tests: Dismiss failed tests
     report_file_delivery: Report that a file has arrived
     list_pacts: List Pact files
     get_pact: Get a Pact file

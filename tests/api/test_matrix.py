@@ -75,6 +75,8 @@ EXPECTED = {
     ("api-scenario-results", "GET"):            (401, 401, 403, 403, 200, 200),
     ("api-scenario-results", "POST"):           (401, 401, 404, 422, 403, 422),  # names no scenario
     ("api-junit-results", "POST"):              (401, 401, 404, 422, 403, 422),  # has no file
+    ("api-failed-tests", "GET"):                (401, 401, 403, 403, 200, 200),
+    ("api-failed-tests-dismiss", "POST"):       (401, 401, 403, 403, 403, 422),  # names no test
     ("api-file-deliveries", "POST"):            (401, 401, 404, 409, 403, 403),  # has no contract for files
     ("api-monitoring", "GET"):                  (401, 401, 403, 403, 200, 200),
     ("api-monitoring-all", "GET"):              (401, 401, 403, 403, 200, 200),
@@ -228,6 +230,7 @@ BODIES: dict[tuple[str, str], dict[str, Any]] = {
     ("api-dead-letters-resolved", "POST"): {"integration": "orders-to-payments", "attempts": [1]},
     ("api-scenario-results", "POST"): {"results": []},
     ("api-junit-results", "POST"): {"files": {}},
+    ("api-failed-tests-dismiss", "POST"): {"tests": []},
     ("api-file-deliveries", "POST"): {"file_name": "a.csv"},
     ("api-synthetic-check", "PUT"): {},
     ("api-redrives", "POST"): {"group": 1, "reason": "x", "idempotency_key": "1"},

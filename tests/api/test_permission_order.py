@@ -28,6 +28,7 @@ BROKEN = "{" * 1_000
         ("post", f"{DETAIL}/rollouts"),
         ("post", f"{DETAIL}/scenario-results"),
         ("post", f"{DETAIL}/scenario-results/junit"),
+        ("post", f"{DETAIL}/failed-tests/dismiss"),
     ],
 )
 def test_permission_is_checked_before_parsing_the_body(

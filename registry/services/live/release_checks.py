@@ -43,6 +43,10 @@ from registry.telemetry.current import SDK, Reading
 State = Literal["passed", "failed", "not_checked"]
 HOUR = timedelta(hours=1)
 DEFAULT_ERROR_PERCENT = 5
+RENAMED_TEST_ADVICE = (
+    "A renamed or deleted test stays failed, because it may belong to another shard. "
+    "Dismiss it under Test results, or with the API's failed-tests/dismiss."
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,7 +189,10 @@ def _check_tests(integration: Integration, revision: Revision, *, requires_resul
     failed_titles = sorted(title for title, outcome in outcomes.items() if outcome == ScenarioResult.Outcome.FAILED)
     if failed_titles:
         text = f"Failed tests of {revision.version}: {', '.join(failed_titles)}."
-        return Check("tests", "failed", text, "Fix the service, or change the design record.")
+        fix = "Fix the service, or change the design record."
+        if any(results[title].has_failed_tests for title in failed_titles):
+            fix += f" {RENAMED_TEST_ADVICE}"
+        return Check("tests", "failed", text, fix)
     missing_titles = [title for title in effective_results.list_titles(revision.record) if title not in outcomes]
     if requires_results and missing_titles:
         text = f"Tests of {revision.version} without a current result: {', '.join(missing_titles)}."
