@@ -178,6 +178,7 @@ def _serialize_descriptions(revision: Revision) -> ApiDescriptions:
         for description in Description.objects.for_revision(revision)
     ]
     verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision.based_on, revision)
+    verdict = verdict.for_pipelines()
     others = consumers.find_visible(revision, revision.record, verdict) if verdict.described_effects else None
     breaking, not_compared = verdict.breaking, verdict.not_compared
     own_sentences = {*breaking, *not_compared}

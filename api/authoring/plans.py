@@ -287,7 +287,7 @@ def _serialize_step(step: plans.Step, request: plans.PlanRequest) -> PlanStep:
         if step.current:
             verdict = verdicts.judge_draft(
                 in_force, step.current, record, step.changed_descriptions, compares_base_urls=request.compares_base_urls
-            )
+            ).for_pipelines()
         difference = record_responses.serialize_difference(step.slug, old, record, "file", step.since_newest)
     return PlanStep.from_attributes(
         step,

@@ -73,6 +73,7 @@ def serialize_revision(slug: str, row: Revision) -> record_shapes.Revision:
 def serialize_difference(
     slug: str, old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
 ) -> record_shapes.Difference:
+    verdict = verdict.for_pipelines()
     before = old.record if old else None
     change_data = [
         record_shapes.FieldChange.from_attributes(change, breaking=verdict.get_for_change(change) == "breaking")

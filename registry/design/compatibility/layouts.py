@@ -1,5 +1,6 @@
 """What a new layout does to a reader that was written for the old one."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -7,6 +8,11 @@ from typing import NamedTuple
 from ..definitions.layouts import Field, RecordLayout, list_records
 from ..record.columns import Column
 from .effects import VerdictName
+
+_PASTED_RULE = re.compile(
+    r"(?:^|; )[\w ]{0,20}(?:value|content|format|pic|decimal|usage)[^:;]{0,20}: [^;]*", re.IGNORECASE
+)
+"""Pasted layouts keep rules that have no field of their own in the description, such as "Value: YYMMDD"."""
 
 
 class Difference(NamedTuple):
@@ -17,6 +23,14 @@ class Difference(NamedTuple):
     new: Field | None = None
     cell: str = ""
     """The name of the value that differs, if it is a single one."""
+
+    @property
+    def is_plain_description(self) -> bool:
+        """Whether a description has changed that holds no part of the layout: the field has a type, and no new rule."""
+        if self.cell != "description" or not (self.old and self.new and self.old.column.type):
+            return False
+        old_text, new_text = self.old.column.description or "", self.new.column.description or ""
+        return _PASTED_RULE.findall(old_text) == _PASTED_RULE.findall(new_text)
 
 
 def compare_layouts(old_columns: Sequence[Column], new_columns: Sequence[Column]) -> Iterator[Difference]:

@@ -70,6 +70,8 @@ class Schedule:
     problems: tuple[tuple[str, str], ...] = ()
     """Problems, each with its fix."""
     runs: tuple[NextTimes, ...] = ()
+    has_all_runs: bool = False
+    """False if a part has no known times, such as P1W, or names a second time zone, which isn't read."""
     is_extended: bool = False
     """Whether it has a form that 0.9.0 didn't read. Nothing is checked by such a schedule unless the record asks."""
     calendar: str = ""
@@ -102,12 +104,14 @@ def read(text: str, calendar: str = "") -> Schedule:
     has_new_error = is_extended and any(schedule.problems for schedule in schedules)
     if not schedules or has_new_error or not all(schedule.is_understood for schedule in schedules):
         return Schedule(is_understood=False, zone=zone)
+    zones = {match[1] or "UTC" for match in _ZONE.finditer(plain_text)}
     return Schedule(
         "; ".join(schedule.words for schedule in schedules if schedule.words),
         zone=zone,
         is_by_clock=any(schedule.is_by_clock for schedule in schedules),
         problems=tuple(itertools.chain.from_iterable(schedule.problems for schedule in schedules)),
         runs=tuple(itertools.chain.from_iterable(schedule.runs for schedule in schedules)),
+        has_all_runs=len(zones) <= 1 and all(schedule.runs for schedule in schedules),
         is_extended=is_extended,
         calendar=calendar,
         skips_holidays=bool(_EXCEPT_HOLIDAYS.search(text) or re.search(BUSINESS_DAY, plain_text.lower())),

@@ -9,6 +9,8 @@ from ..compatibility.access import compare_http_addresses, find_path_prefix
 from ..compatibility.documents import normalize_media_type
 from ..compatibility.effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, merge
 from ..compatibility.messages import SECOND_MESSAGE
+from ..definitions.due_times import Timing
+from ..definitions.same_runs import have_same_runs
 from ..fields.specs import find_spec
 from ..record import DesignRecord, pointers
 from ..record.contracts import Operation
@@ -82,6 +84,7 @@ class _Judge:
         self.parts: dict[tuple[int, str], Any] = {}
         self.comparers: dict[Comparer, Callable[[Change], Iterable[Effect]]] = {
             "base_url": self._judge_base_url,
+            "column_description": _judge_column_description,
             "description_in_text": self._judge_description_in_text,
             "event_schema": self._judge_event_schema,
             "example": self._judge_example,
@@ -92,6 +95,7 @@ class _Judge:
             "new_event": self._judge_new_event,
             "path": _judge_path,
             "required_column": _judge_required_column,
+            "schedule": self._judge_schedule,
             "schema": self._judge_schema,
             "scopes": _judge_scopes,
             "source": self._judge_source,
@@ -168,6 +172,11 @@ class _Judge:
         if old_contract and old_contract.definition.columns:
             yield _report_not_compared(change)
 
+    def _judge_schedule(self, change: Change) -> Iterator[Effect]:
+        before, after = self._find_row(self.old, change.was or change.path), self._find_row(self.new, change.path)
+        if not (before and after and have_same_runs(Timing.of(before.definition), Timing.of(after.definition))):
+            yield _report_not_compared(change)
+
     def _judge_event_schema(self, change: Change) -> Iterable[Effect]:
         before, after = self._find_row(self.old, change.was or change.path), self._find_row(self.new, change.path)
         return self.sources.compare_event(before, after or before, pointers.split(change.path)[-1])
@@ -225,6 +234,10 @@ class _Judge:
         """Whether a change to a header or parameter can break its senders, or for a webhook, its receivers."""
         is_received = operation.webhook is not None
         if field == "required":
+            row = self._resolve(self.old, (change.was or change.path).removesuffix(".required"))
+            # A path can't be written without its parameters.
+            if kind == "parameters" and row and row.location == "path":
+                return False
             return (change.before if is_received else change.after) is True
         if field == "type":
             sent, accepted = (change.after, change.before) if is_received else (change.before, change.after)
@@ -241,6 +254,11 @@ class _Judge:
             return kind == "parameters" or is_received
         was_required = {(header.name or "").lower() for header in operation.headers if header.required}
         return values.get("required") is True and not is_received and values.get("name", "").lower() not in was_required
+
+
+def _judge_column_description(change: Change) -> Iterator[Effect]:
+    """`judge_files` has taken those that may hold the layout."""
+    yield replace(_report_not_compared(change), is_only_for_review=True)
 
 
 def _judge_format(change: Change) -> Iterator[Effect]:

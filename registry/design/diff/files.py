@@ -103,7 +103,9 @@ def _judge_layouts(before: Contract, after: Contract, changes: Sequence[Change])
 def _build_effect(contract: Contract, difference: Difference) -> Effect:
     subject = " › ".join(filter(None, (contract.name or "A file", difference.record_type)))
     consequence = "can misread the file" if difference.verdict == "breaking" else "may or may not accept that"
-    return Effect(difference.verdict, subject, difference.what, f"{_name_reader(contract)} {consequence}")
+    reason = f"{_name_reader(contract)} {consequence}"
+    is_only_for_review = difference.is_plain_description
+    return Effect(difference.verdict, subject, difference.what, reason, is_only_for_review=is_only_for_review)
 
 
 def _name_reader(contract: Contract) -> str:

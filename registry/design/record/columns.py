@@ -4,7 +4,7 @@ import re
 from typing import ClassVar
 
 from .base import Integer, Line, Part, YesNo, optional_field
-from .meanings import BREAKS_READERS, HARMLESS, NOT_COMPARED, compare_by, if_replaced
+from .meanings import BREAKS_READERS, HARMLESS, compare_by, if_replaced
 
 MAX_COLUMNS = 1_000
 MAX_POSITION = 1_000_000
@@ -23,7 +23,9 @@ class Column(Part):
     """The type or format of its values."""
     required: YesNo | None = optional_field(True, on_change=compare_by("required_column"))
     """Whether every row has a value."""
-    description: Line | None = optional_field("In euros, negative for refunds", on_change=NOT_COMPARED)
+    description: Line | None = optional_field(
+        "In euros, negative for refunds", on_change=compare_by("column_description")
+    )
     """What it means."""
     record_type: Line | None = optional_field("Detail", on_change=HARMLESS)
     """The kind of line that has it, such as header, detail or trailer."""

@@ -328,7 +328,7 @@ class Definition(Part):
         on_change=OnChange(added=Compared("new_column"), changed=BREAKS_READERS, removed=BREAKS_READERS),
     )
     """Files: the columns, in their order."""
-    schedule: Line | None = optional_field("30 2 * * * Europe/Amsterdam", on_change=once_stated("not_compared"))
+    schedule: Line | None = optional_field("30 2 * * * Europe/Amsterdam", on_change=once_stated(Compared("schedule")))
     """When files are written or calls are made: cron, an ISO 8601 interval, or words such as daily at 02:30 UTC."""
     deadline: Deadline | None = optional_field(
         "04:00 Europe/Amsterdam", protocol="file", on_change=once_stated("not_compared")

@@ -5,6 +5,7 @@ from typing import Literal, TypedDict
 
 Comparer = Literal[
     "base_url",
+    "column_description",
     "description_in_text",
     "event_schema",
     "example",
@@ -15,6 +16,7 @@ Comparer = Literal[
     "new_event",
     "path",
     "required_column",
+    "schedule",
     "schema",
     "scopes",
     "source",

@@ -60,6 +60,9 @@ def judge_all(kind_of_record):
     verdicts = {}
     for name, before, after in iter_changes(kind_of_record):
         verdict = judge_records(documents.parse(before), documents.parse(after), compares_base_urls=True)
+        # Up to 0.10.0, pipelines and reviews got the same verdict.
+        if hasattr(verdict, "for_pipelines"):
+            verdict = verdict.for_pipelines()
         verdicts[name] = [verdict.name, *map(str, verdict.effects)]
     return verdicts
 

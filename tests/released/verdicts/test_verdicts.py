@@ -6,13 +6,13 @@ from itertools import product
 
 import pytest
 
-from tests.released.verdicts.changes import COLUMN, KINDS_OF_RECORD, RECORDING, judge_all
+from tests.released.verdicts.changes import KINDS_OF_RECORD, RECORDING, judge_all
 
 STEP_FIELDS = [f"saga.steps.0.{name}" for name in ("name", "service", "action", "compensation")]
 FILE_FIELDS = ["contracts.0.definition.schedule", "contracts.0.definition.written_by"]
 CORRECTED = {
     *map(" ".join, product(("changed", "removed"), FILE_FIELDS)),
-    *map(" ".join, product(("added", "changed", "removed"), [*STEP_FIELDS, f"{COLUMN}.description"])),
+    *map(" ".join, product(("added", "changed", "removed"), STEP_FIELDS)),
     "removed saga.steps",
     "moved saga.steps",
 }
