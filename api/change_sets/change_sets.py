@@ -191,6 +191,9 @@ def _serialize(change_set: ChangeSet, by: Person) -> shapes.ChangeSet:
 
 def _serialize_entry(entry: ChangeSetEntry, by: Person) -> shapes.ChangeSetRecord:
     edits = [] if entry.change_set.submitted_at else entry.edits
+    verdict = entry.summary.get("verdict")
+    if verdict:
+        verdict = entry.preview.get("pipeline_verdict", verdict)
     return shapes.ChangeSetRecord.from_attributes(
         entry,
         integration=entry.integration.slug,
@@ -199,6 +202,7 @@ def _serialize_entry(entry: ChangeSetEntry, by: Person) -> shapes.ChangeSetRecor
         has_own_value=bool(entry.doubts),
         values={edit["path"]: edit["value"] for edit in edits if not edit.get("is_order")},
         changes=[shapes.ChangeSetLine.from_attributes(line) for line in Summary.from_json(entry.summary).lines],
-        verdict=entry.summary.get("verdict"),
+        verdict=verdict,
+        warnings=entry.preview.get("kept_addresses", []),
         waits_for=reading.list_awaited(entry.review),
     )

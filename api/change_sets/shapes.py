@@ -99,6 +99,8 @@ class ChangeSetRecord(Shape):
     """
     values: dict[str, Any]
     """In a preview: the new values by path. An empty text is asked for."""
+    warnings: list[str]
+    """The addresses of a replaced system that stay, because they got no new value. A base URL never stays."""
     changes: list[ChangeSetLine]
     """Everything that differs from the version in force."""
     verdict: Literal["breaking", "not_compared", "harmless"] | None

@@ -12,10 +12,12 @@ from registry.design.record import documents
 from registry.design.writing.copies import replace_parties
 from registry.design.writing.deriving import derive
 from registry.design.writing.places import RecordNode
-from registry.models import IndexedParty, Integration, System
+from registry.models import IndexedParty, Integration, Review, System
+from registry.services.accounts import tokens
 from registry.services.catalog import entries, removal
 from registry.services.change_sets import previews
 from registry.support.errors import Conflict
+from tests.api.conftest import make_token_client
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text
 from tests.full_record import FULL
@@ -100,6 +102,35 @@ def test_replacing_asks_for_every_address(yak, ann, sign):
         mark(address, "https://marked.example.com/v1", document)
     steps.add_approved("dinner", ann, sign, document)
     assert not has_mark(replace_system("payment-service", ann))
+
+
+@pytest.mark.slow
+def test_a_script_only_has_to_replace_the_base_urls(yak, ann, sign):
+    document = build_document()
+    addresses = set(ADDRESSES) - {"events.0.webhook"}
+    for address in addresses:
+        mark(address, "https://marked.example.com/v1", document)
+    steps.add_approved("dinner", ann, sign, document)
+    client = make_token_client(tokens.issue_personal(name="script", person=ann, by=ann)[1])
+
+    def send(path, **body):
+        key = client.post(f"/api/v1/change-sets{path}", body, "application/json").json()["id"]
+        steps.work()
+        return client.get(f"/api/v1/change-sets/{key}").json()
+
+    preview = send("", system="payment-service", successor="yak")
+    [record] = preview["records"]
+    assert record["state"] == "left_out"
+    values = {path: "https://yak.example.com/v1" for path in record["values"] if "base_urls" in path}
+    values["contracts[payments-api].authentication.token_endpoint"] = "https://yak.example.com/token"
+    preview = send(f"/{preview['id']}/values", values={"dinner": values})
+    justifications = dict.fromkeys(preview["warnings"], "Agreed")
+    submission = {"title": "Move", "reason": "It moves.", "state": preview["state"], "justifications": justifications}
+    [record] = send(f"/{preview['id']}/submit", **submission)["records"]
+
+    kept_count = json.dumps(Review.objects.open().get().document).count("marked.example.com")
+    assert kept_count == len(addresses) - 2
+    assert sum("of payment-service: https://marked.example.com/v1" in line for line in record["warnings"]) == kept_count
 
 
 @pytest.mark.slow

@@ -54,6 +54,8 @@ class Preview(TypedDict, total=False):
     # From a check that found no obstacle.
     base_hash: str
     content_hash: str
+    pipeline_verdict: str
+    kept_addresses: list[str]
     warnings: list[ShownWarning]
     needs_justifications: bool
     meaning: str

@@ -97,6 +97,7 @@ def _read_old_value(revision: Revision, path: str) -> str:
 
 def _build_record(entry: ChangeSetEntry, revision: Revision) -> DesignRecord:
     edits = [Edit(**edit) for edit in entry.edits]
+    edits = [edit for edit in edits if not _keeps_address(entry.change_set.recipe, edit)]
     for edit in edits:
         if edit.value != ASKED:
             continue
@@ -111,6 +112,23 @@ def _build_record(entry: ChangeSetEntry, revision: Revision) -> DesignRecord:
         raise DoesNotFit(f"{labels.format_path(problem.path)} {problem.message}. {problem.fix}") from None
 
 
+def _keeps_address(recipe: Recipe, edit: Edit) -> bool:
+    """Scripts that replace a system only know of its base URLs. A page, which also asks for groups, insists on all."""
+    if recipe["kind"] != "replacement" or recipe.get("asks_for_groups") or edit.value != ASKED:
+        return False
+    is_address = edit.spec is not None and edit.spec.meaning.address_of is not None
+    return is_address and "base_urls" not in pointers.split(edit.path)
+
+
+def _describe_kept_addresses(entry: ChangeSetEntry) -> list[str]:
+    recipe = entry.change_set.recipe
+    sentences = []
+    for edit, old_value in zip(entry.edits, entry.preview["old_values"], strict=True):
+        if _keeps_address(recipe, Edit(**edit)):
+            sentences.append(f"{edit['path']} keeps an address of {recipe['system']}: {old_value}")
+    return sentences
+
+
 def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: Person) -> None:
     integration = revision.integration
     base = integration.in_force
@@ -119,10 +137,12 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
         entry.preview["is_done"] = True
         raise DoesNotFit("It has these values already.")
     matching = load_word_matching(integration.slug, base.record, record)
-    summary = summarize(base.record, record, verdicts.judge_draft(base, revision, record), matching)
+    verdict = verdicts.judge_draft(base, revision, record)
+    summary = summarize(base.record, record, verdict, matching)
     if summary.has_files:
         raise DoesNotFit("Its attachments or API descriptions change. Submit it on its own.")
     entry.summary = asdict(summary)
+    entry.preview["pipeline_verdict"] = verdict.for_pipelines().name
     findings = revisions.check_record(revision, record)
     if errors := [f"{finding.message} {finding.fix}" for finding in findings if finding.severity == Severity.ERROR]:
         raise DoesNotFit(" ".join(errors))
@@ -144,6 +164,7 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
         "base_hash": base.content_hash,
         "content_hash": documents.hash_content(record),
         "warnings": warnings,
+        "kept_addresses": _describe_kept_addresses(entry),
         "needs_justifications": requirements.needs_justifications(review.requirement),
         "meaning": review.get_meaning(Role.AUTHOR),
         "roles": [role.value for role in review.minimums],
