@@ -176,17 +176,25 @@
   wrong_until: 0.8.0
   differences: []
 
-- reason: A changed schedule, writer, saga step, order of steps or description of a file's field was harmless.
+- reason: A schedule with other runs, or a changed writer, saga step or order of steps, was harmless.
   test: tests/released/verdicts/test_verdicts.py::test_only_the_corrected_verdicts_differ_from_the_release
   wrong_until: 0.9.0
-  differences: []
+  differences:
+    - 'edit/csv/other-runs > *'
+    - 'edit/saga/other-compensation > *'
+
+- reason: A schedule was said to have no time zone, although it was read in that of its deadline.
+  test: tests/api/authoring/test_pipeline_verdicts.py::test_a_schedule_has_the_time_zone_of_its_deadline
+  wrong_until: 0.9.0
+  differences:
+    - 'findings/csv/same-runs-in-deadlines-zone > schedule-zone-missing *: gone'
 
 - reason: The map, deletion and replacement forgot the systems of sagas, topics and events that were no party.
   test: tests/involved_systems/test_every_field.py::test_every_page_knows_a_system_that_is_no_party
   wrong_until: 0.9.0
   differences: []
 
-- reason: A replacement kept the old system's folder, token endpoint and other addresses.
+- reason: A replacement kept the old system's folder, token endpoint and other addresses without a word.
   test: tests/involved_systems/test_every_field.py::test_replacing_asks_for_every_address
   wrong_until: 0.9.0
   differences: []
@@ -219,11 +227,16 @@
   differences: []
 
 - reason: >-
-    Another test or system cleared a failed test, a run with unmatched failures counted as a pass, and a passed rerun of
-    gotestsum failed.
+    Another test or system cleared a failed test, a run with a crash counted as a pass, and a passed rerun of gotestsum
+    failed.
   test: tests/registry/services/monitoring/test_failed_tests.py::test_the_gate_follows_what_each_pipeline_last_saw
   wrong_until: 0.9.0
-  differences: []
+  differences:
+    - 'report/other-shard/2 > *'
+    - 'report/other-system/2 > *'
+    - 'report/explicit-pass-of-other-system/2 > *'
+    - 'report/crash/1 > require-results: 0 became 1'
+    - 'report/vitest/1 > require-results: 0 became 1'
 
 - reason: A correct answer failed its synthetic check if it was compressed.
   test: tests/registry/services/monitoring/test_check_tokens.py::test_a_compressed_answer_is_judged_like_a_plain_one
@@ -279,3 +292,71 @@
   test: tests/template/test_bodies.py::test_only_a_correct_provider_passes_the_pact
   wrong_until: 0.9.0
   differences: []
+
+# These patterns also apply to earlier releases, so each names the old and the new answer.
+
+- reason: A failed test outlasted its reporter's explicit pass of the scenario.
+  test: tests/registry/services/monitoring/test_failed_tests.py::test_an_explicit_pass_ends_the_reporters_own_failures_from_its_version_on
+  wrong_until: 0.10.0
+  differences:
+    - 'report/explicit-pass/2 > *: 1 became 0'
+    - 'report/explicit-pass/2 > scenario: "failed" became "passed"'
+    - 'report/explicit-pass-of-person/2 > *: 1 became 0'
+    - 'report/explicit-pass-of-person/2 > scenario: "failed" became "passed"'
+
+- reason: A failure that a person had reported outlasted a pass of that test in CI.
+  test: tests/registry/services/monitoring/test_failed_tests.py::test_a_pass_of_the_same_test_ends_a_persons_failure
+  wrong_until: 0.10.0
+  differences:
+    - 'report/person-then-pipeline/3 > *: 1 became 0'
+    - 'report/person-then-pipeline/3 > scenario: "failed" became "passed"'
+
+- reason: An ordinary failed test that matches no scenario stopped a release, also after it was deleted.
+  test: tests/registry/services/monitoring/test_unmatched_failures.py::test_an_ordinary_failure_only_warns
+  wrong_until: 0.10.0
+  differences:
+    - 'report/unrelated/? > require-results: 1 became 0'
+
+- reason: A failed hook of Vitest never ended, and an interrupted run of pytest passed if its suite had another name.
+  test: tests/registry/services/monitoring/test_unmatched_failures.py::test_a_crash_lasts_until_a_run_that_passes
+  wrong_until: 0.10.0
+  differences:
+    - 'report/vitest/2 > require-results: 1 became 0'
+    - 'report/interrupted/1 > require-results: 0 became 1'
+
+- reason: If the suite of pytest had another name, a failed try before a skipped rerun counted as a pass.
+  test: tests/registry/services/monitoring/test_failed_tests.py::test_a_try_before_a_skipped_rerun_is_no_pass
+  wrong_until: 0.10.0
+  differences: []
+
+- reason: A schedule with the same runs was not compared.
+  test: tests/registry/design/definitions/test_same_runs.py::test_the_verdict_follows_a_plain_list_of_the_runs_of_another_year
+  wrong_until: 0.10.0
+  differences:
+    - 'edit/*/same-runs* > exit: 1 became 0'
+    - 'edit/*/same-runs* > verdict*: "not_compared" became "harmless"'
+
+- reason: The description of a file's field stopped a pipeline, although it held no layout.
+  test: tests/api/authoring/test_pipeline_verdicts.py::test_only_the_review_stops_at_a_description_that_holds_no_layout
+  wrong_until: 0.10.0
+  differences:
+    - 'edit/csv/*description > exit: 1 became 0'
+    - 'edit/csv/*description > verdict*: "not_compared" became "harmless"'
+    - 'edit/fixed-width/description-beside-type > exit: 1 became 0'
+    - 'edit/fixed-width/description-beside-type > verdict*: "not_compared" became "harmless"'
+    - 'description > *: "not_compared" became "harmless"'
+    - 'description > sync: 1 became 0'
+
+- reason: Marking a path parameter as required was breaking.
+  test: tests/api/authoring/test_pipeline_verdicts.py::test_a_path_parameter_was_always_required
+  wrong_until: 0.10.0
+  differences:
+    - 'edit/rest/required-path-parameter > exit: 1 became 0'
+    - 'edit/rest/required-path-parameter > verdict*: "breaking" became "harmless"'
+
+- reason: A script that replaced a system left out each record with another address than base URLs.
+  test: tests/involved_systems/test_every_field.py::test_a_script_only_has_to_replace_the_base_urls
+  wrong_until: 0.10.0
+  differences:
+    - 'replacement/* > state: "left_out" became "pending"'
+    - 'replacement/*/with-urls > verdict: null became *'

@@ -29,7 +29,7 @@ def test_the_default_is_the_behaviour_of_each_release_since_0_5(transactional_db
 def test_the_switch_gives_the_behaviour_of_0_4(transactional_db, live_server, tmp_path, monkeypatch):
     Compatibility.objects.create(pk=1, follows_0_4=True)
     monkeypatch.setenv("REGISTRY_SDK_ERRORS", "0.4.0")
-    require_released_answers(collect_answers(live_server.url, tmp_path), "0.4.0")
+    require_released_answers(collect_answers(live_server.url, tmp_path, runs_gates=False), "0.4.0")
 
 
 def test_each_correction_names_a_release_and_a_test():

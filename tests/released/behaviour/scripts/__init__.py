@@ -11,8 +11,11 @@ from server.places import PROJECT
 from . import command_line, files, plans, redrives
 from .session import Answers, Session
 
+HAS_JUNIT = (PROJECT / "registry/services/monitoring/junit_reports.py").exists()
+"""True since 0.9.0. Earlier releases lack the commands and fields that `reports` and `edits` use."""
 
-def collect_answers(url: str, folder: Path) -> Answers:
+
+def collect_answers(url: str, folder: Path, *, runs_gates: bool = HAS_JUNIT) -> Answers:
     """Run all scripts against an empty registry, and return each answer by its subject."""
     session = Session(url, folder)
     answers: Answers = {}
@@ -22,6 +25,13 @@ def collect_answers(url: str, folder: Path) -> Answers:
         from . import company_changes
 
         answers.update(company_changes.run(session))
+    if runs_gates:
+        from . import edits, reports
+
+        # The provider of the other scripts has changed its team by now.
+        session.post("systems", slug="billing-service", name="Billing", team="payments")
+        answers.update(reports.run(session))
+        answers.update(edits.run(session))
     answers.update(_collect_sdk_errors())
     return answers
 

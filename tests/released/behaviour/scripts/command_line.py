@@ -2,8 +2,6 @@
 
 import json
 
-from integration_registry.__main__ import main
-
 from registry.models import Integration
 
 from .records import BASE, INPUTS, build_variant
@@ -25,13 +23,13 @@ def run(session: Session) -> Answers:
     record_file = session.folder / "base.json"
     for name in VARIANTS:
         record_file.write_text(json.dumps(build_variant(INPUTS["changed"][name])))
-        answers[f"exit/{name}"] = {check: _run_command(session, check, record_file) for check in CHECKS}
+        answers[f"exit/{name}"] = {check: session.run_command(check, record_file) for check in CHECKS}
     commands = ["can-release base --to production", "can-release absent --to production", "can-retire base"]
-    answers["exit/checks"] = {command: _run_command(session, command) for command in commands}
-    answers["exit/pull"] = _run_command(session, "pull --records --to", session.folder / "pulled")
+    answers["exit/checks"] = {command: session.run_command(command) for command in commands}
+    answers["exit/pull"] = session.run_command("pull --records --to", session.folder / "pulled")
     record_file.write_text(json.dumps(build_variant(INPUTS["changed"]["shorter-timeout"])))
     commands = ["push", "apply --yes -m Faster"]
-    answers["exit/saving"] = {command: _run_command(session, command, record_file) for command in commands}
+    answers["exit/saving"] = {command: session.run_command(command, record_file) for command in commands}
     answers["exit/sync"] = _sync_descriptions(session)
     return answers
 
@@ -40,15 +38,9 @@ def _sync_descriptions(session: Session) -> dict[str, int]:
     session.approve("synced", BASE)
     file = session.folder / "openapi.json"
     file.write_text(json.dumps(INPUTS["description"]))
-    exit_codes = {"first": _run_command(session, "sync --contract api synced", file)}
+    exit_codes = {"first": session.run_command("sync --contract api synced", file)}
     session.approve_draft(Integration.objects.get(slug="synced").current)
     for name, changes in INPUTS["changed_descriptions"].items():
         file.write_text(json.dumps(build_variant(changes, INPUTS["description"])))
-        exit_codes[name] = _run_command(session, "sync --fail-on breaking synced", file)
+        exit_codes[name] = session.run_command("sync --fail-on breaking synced", file)
     return exit_codes
-
-
-def _run_command(session: Session, command: str, *paths: object) -> int:
-    token_file = session.folder / "token"
-    token_file.write_text(session.token)
-    return main([*command.split(), *map(str, paths), "--url", session.url, "--token-file", str(token_file)])

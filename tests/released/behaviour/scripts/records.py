@@ -21,7 +21,7 @@ def build_variant(changes: dict[str, Any], original: dict[str, Any] = BASE) -> d
         if new_value is None:
             del parent[_parse_step(parent, last_step)]
         else:
-            parent[_parse_step(parent, last_step)] = new_value
+            parent[_parse_step(parent, last_step)] = copy.deepcopy(new_value)
     return document
 
 

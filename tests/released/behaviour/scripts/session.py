@@ -4,6 +4,7 @@ from pathlib import Path
 from typing import Any
 
 from django.test import Client
+from integration_registry.__main__ import main
 
 from registry.models import Membership, Revision
 from registry.services.accounts import tokens
@@ -44,6 +45,11 @@ class Session:
         """The API can't sign."""
         assert draft is not None
         self.sign(submitting.submit(draft, by=self.author, if_match=draft.etag, change_note="New", justification="Yes"))
+
+    def run_command(self, command: str, *arguments: object, token: str = "") -> int:
+        token_file = self.folder / "token"
+        token_file.write_text(token or self.token)
+        return main([*command.split(), *map(str, arguments), "--url", self.url, "--token-file", str(token_file)])
 
     def get(self, path: str) -> Any:
         response = self.person.get(f"/api/v1/{path}")
