@@ -76,7 +76,7 @@ EXPECTED = {
     ("api-scenario-results", "POST"):           (401, 401, 404, 422, 403, 422),  # names no scenario
     ("api-junit-results", "POST"):              (401, 401, 404, 422, 403, 422),  # has no file
     ("api-failed-tests", "GET"):                (401, 401, 403, 403, 200, 200),
-    ("api-failed-tests-dismiss", "POST"):       (401, 401, 403, 403, 403, 422),  # names no test
+    ("api-failed-tests-dismiss", "POST"):       (401, 401, 403, 403, 403, 403),  # only for its teams
     ("api-file-deliveries", "POST"):            (401, 401, 404, 409, 403, 403),  # has no contract for files
     ("api-monitoring", "GET"):                  (401, 401, 403, 403, 200, 200),
     ("api-monitoring-all", "GET"):              (401, 401, 403, 403, 200, 200),

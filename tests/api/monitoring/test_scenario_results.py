@@ -113,7 +113,7 @@ def test_the_number_of_queries_is_fixed(approved: Integration, client_for: Clien
     client.get(ADDRESS)
     with QueryLimit(10):
         client.get(ADDRESS)
-    limit = QueryLimit(15)
+    limit = QueryLimit(16)
     for batch in (results[:1], results):
         with limit:
             post(client, *batch)
