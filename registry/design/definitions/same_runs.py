@@ -18,8 +18,9 @@ PERIODS = (
     (datetime(2075, 1, 1, tzinfo=UTC), datetime(2076, 3, 2, tzinfo=UTC)),
 )
 """Each has a leap day. The second shows a schedule that begins late or ends. Fixed dates make a verdict last."""
-MAX_PARTS = 24
+MAX_PARTS = 12
 MAX_RUNS_A_DAY = 25 * 60
+"""Each minute of the longest day. The parts of a schedule share it."""
 
 
 class _TooFrequent(Exception):
@@ -54,11 +55,12 @@ def _agree(old: Schedule, new: Schedule, start: datetime, end: datetime) -> bool
 
 def _iter_runs(schedule: Schedule, start: datetime, end: datetime) -> Iterator[float]:
     zone = ZoneInfo(schedule.zone or "UTC")
-    timestamps = heapq.merge(*(_iter_part(part, zone, start) for part in schedule.runs))
+    daily_limit = MAX_RUNS_A_DAY // len(schedule.runs)
+    timestamps = heapq.merge(*(_iter_part(part, zone, start, daily_limit) for part in schedule.runs))
     return takewhile(end.timestamp().__gt__, (timestamp for timestamp, _ in groupby(timestamps)))
 
 
-def _iter_part(part: NextTimes, zone: ZoneInfo, start: datetime) -> Iterator[float]:
+def _iter_part(part: NextTimes, zone: ZoneInfo, start: datetime, daily_limit: int) -> Iterator[float]:
     """Yield the timestamps of the runs. Asking the parser for each would take a minute for `* * * * *`.
 
     So it is only asked for each day's first run. Days that begin alike go on alike, unless the clocks change.
@@ -69,8 +71,8 @@ def _iter_part(part: NextTimes, zone: ZoneInfo, start: datetime) -> Iterator[flo
         day_end = datetime.combine(local.date(), time(23, 59, 59, fold=1), zone)
         kind_of_day = (local.time(), local.utcoffset(), day_end.utcoffset())
         if kind_of_day not in delays_by_kind_of_day:
-            runs = list(islice(takewhile(day_end.__ge__, part(start)), MAX_RUNS_A_DAY + 1))
-            if len(runs) > MAX_RUNS_A_DAY:
+            runs = list(islice(takewhile(day_end.__ge__, part(start)), daily_limit + 1))
+            if len(runs) > daily_limit:
                 raise _TooFrequent
             delays_by_kind_of_day[kind_of_day] = [(run - first_run).total_seconds() for run in runs]
         first_timestamp = first_run.timestamp()

@@ -74,6 +74,8 @@ def test_the_runs_are_read_as_for_deadlines(old, new, fields):
         ("0 2 * * *", "0 2 * * * UTC", {"deadline": "04:00 Europe/Amsterdam"}),
         ("0 2 * * 1-5 UTC", "0 2 * * 1-5 except holidays UTC", {"holiday_calendar": "DE"}),
         ("R/2026-01-01T00:00:00Z/PT1S", "R/2026-01-02T00:00:00Z/PT1S", {}),
+        ("* * * * *; * * * * *", "* * * * *", {}),
+        ("0 2 * * *;" * 13, "0 2 * * *", {}),
     ],
 )
 def test_runs_that_are_unknown_or_differ_are_not_compared(old, new, fields):
