@@ -75,6 +75,10 @@ public final class GraphqlAnswer {
     return whole;
   }
 
+  public boolean hasOnlyErrors() {
+    return hasOnlyErrors(List.of());
+  }
+
   public boolean hasOnlyErrors(List<String> callerErrorCodes) {
     if (!needsMore) {
       return false;
