@@ -31,7 +31,8 @@ class Consumer:
         self.wait_queues = {f"{queue}.delay.{delay_ms}": delay_ms for delay_ms in delays_ms}
         self.wait_exchange, self.keeps_history = wait_exchange, keeps_history
         self.broken = set(INVOICES)
-        self.tries, self.processed = Counter(), Counter()
+        self.tries: Counter[bytes] = Counter()
+        self.processed: Counter[str] = Counter()
         channel.queue_declare(queue, durable=True)
         channel.queue_declare(self.dead, durable=True)
 
