@@ -191,6 +191,7 @@ class TitleMatcher:
         return self._find_titles(case.name) or self._find_titles(f"{case.class_name} {case.name}")
 
     def _find_titles(self, name: str) -> list[str]:
+        """If one title is part of another, the longer title gets the test."""
         words = _split_words(name)
         letters = "".join(words)
         boundaries = {0, *accumulate(map(len, words))}
