@@ -169,15 +169,16 @@ def test_async_api_needs_an_async_connection() -> None:
         asyncio.run(process_once_async(object(), "e", "g", lambda cursor: asyncio.sleep(0)))
 
 
-def test_forgetting_keeps_the_longest_window_and_other_groups(database: sqlite3.Connection) -> None:
-    topics = {"orders.events": {"deduplication_window": "P1D"}, "refunds.events": {"deduplication_window": "P7D"}}
+def test_forgetting_keeps_the_signed_window_and_other_groups(database: sqlite3.Connection) -> None:
+    topics = {"refunds.events": {"deduplication_window": "P7D"}}
     events = [("3", "payment-workers"), ("9", "payment-workers"), ("9", "billing")]
     for age_days, group in events:
         process_once(database, age_days, group, pay, source="/orders")
     database.execute("UPDATE processed_events SET processed_at = datetime('now', -event_id || ' days')")
     database.commit()
     integration = OfflineRegistry({"orders": {"topics": topics}}).integration("orders")
-    window = max(integration.topic(name).deduplication_window for name in topics)
+    window = integration.topic("refunds.events").deduplication_window
+    assert window
     forget(database, window, group="payment-workers")
     outcomes = [process_once(database, *event, pay, source="/orders") for event in events]
     assert outcomes == ["duplicate", "done", "duplicate"]
