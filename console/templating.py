@@ -12,6 +12,7 @@ _BUILTINS = [
     "django.templatetags.static",
     "registry.document.templatetags.basics",
     "console.omissions",
+    "console.templatetags.cards",
     "console.templatetags.formatting",
     "console.templatetags.markup",
     "console.templatetags.refusals",
