@@ -15,6 +15,7 @@ from console.document import page as document
 from console.document.signed_words import list_signed_words
 from console.integration import subject
 from console.integration.deliveries import describe_deliveries
+from console.integration.environment_menu import build_menu
 from console.monitoring import monitoring
 from console.requests import PageRequest
 from registry.delivery.overrides import apply_patch, narrow_to_environment
@@ -99,7 +100,6 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         "signed_words": list_signed_words(live_record),
         "contacts": contacts,
         "environment": environment,
-        "environments": environments,
         # The exporter escapes its text.
         "topology": mark_safe(topology),  # noqa: S308
         "is_confirmation_overdue": integration.review_due_on and integration.review_due_on < timezone.now().date(),
@@ -121,6 +121,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         if shows_all := request.GET.get("show") == "promises":
             query["show"] = "promises"
         context |= _describe_promises(promises, situation, environment, shows_all=shows_all)
+        context["environment_menu"] = build_menu(integration, environments, environment, period=charts["period"])
         context |= {"banner_query": urlencode(query), "renewed_parts": _list_renewed_parts(charts["charts"])}
     return render(request, "console/overview.html", context)
 

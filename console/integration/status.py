@@ -4,11 +4,9 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from django.db.models import F, OuterRef
-from django.urls import reverse
-from django.utils.html import format_html, format_html_join
+from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from registry.design.quantities.plurals import join_words
 from registry.document.icons import render_icon
 from registry.models import Integration, LivePeriod, Revision
 from registry.models.monitoring.conditions import Level
@@ -73,24 +71,3 @@ def decide_by_design(state: str, current_state: str, *, is_live: bool = True) ->
     if state == Integration.State.ACTIVE:
         return Status("quiet", "full", "Live")
     return Status("quiet", "outline", "Draft")
-
-
-def render_versions(integration: Integration) -> SafeString:
-    """Name the live versions, the one in force and the open one, each as a link: "1.0 live, 1.1 in review"."""
-    in_force, current = integration.in_force, integration.current
-    design_url = reverse("design", args=[integration.slug])
-    links = []
-    environments: dict[str, list[str]] = {}
-    for live in integration.live:
-        environments.setdefault(live["version"], []).append(live["name"])
-    for version, names in environments.items():
-        state = "live" if len(environments) == 1 else f"live in {join_words(names)}"
-        links.append((f"{design_url}?revision={version}", version, state))
-    if in_force and in_force.version not in environments:
-        state = "last approved" if integration.state == Integration.State.RETIRED else "approved"
-        links.append((f"{design_url}?revision={in_force.version}", in_force.version, state))
-    if current and current.state == Revision.State.IN_REVIEW:
-        links.append((reverse("review", args=[integration.slug]), current.version, "in review"))
-    elif current and current.state == Revision.State.DRAFT:
-        links.append((design_url, current.version, "draft"))
-    return format_html_join("; " if len(environments) > 1 else ", ", '<a href="{}">{} {}</a>', links)

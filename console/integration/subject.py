@@ -10,6 +10,7 @@ from django.urls import reverse
 
 from console.forms.numbers import parse_number
 from console.integration import status
+from console.lists.flow_lines import render_flows
 from console.problems import outage_cards
 from registry.access import permissions
 from registry.models import (
@@ -23,6 +24,7 @@ from registry.models import (
     to_version,
 )
 from registry.models.accounts.people import select_display_name
+from registry.models.authoring import integration_columns
 from registry.models.monitoring.health import Health
 from registry.services.monitoring import outages, paging
 from registry.services.monitoring.alerting.states import AlertState
@@ -52,6 +54,7 @@ def find(slug: str) -> Integration:
         .with_tags()
         .with_served()
         .annotate(owner_name=select_display_name("owner"))
+        .annotate(flow_links=integration_columns.select_links(integration_columns.select_main_version()))
         .annotate(has_sources=Exists(DeadLetterSource.objects.filter(integration=OuterRef("pk"))))
         # Usually both are the same version, whose document is then read only once.
         .defer("in_force__document", "search_text")
@@ -96,19 +99,19 @@ def build_head_context(
 ) -> dict[str, Any]:
     """Return the context for components/integration_head.html."""
     record = (integration.in_force or integration.current or Revision()).document or {}
+    flow_links = vars(integration)["flow_links"]
     return {
         "integration": integration,
         "tab": tab,
         "tabs": _build_tabs(integration, tab),
         "integration_status": status.decide(integration, situation),
-        "version_states": status.render_versions(integration),
+        "flows": render_flows(flow_links, separator=" · ", max_lines=2) if flow_links else "",
         "signed_overview": record.get("overview", {}),
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
         "list_outage_cards": lambda: list_outage_cards(integration, get_health(integration).readings, by=by),
         # It costs a query, which few pages need.
         "may_override": lambda: permissions.may_override(by) and integration.state != Integration.State.RETIRED,
-        "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }
 
 

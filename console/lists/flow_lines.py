@@ -15,15 +15,15 @@ MAX_LINES = 3
 VERBS = {"call": "calls", "message": "sends to", "undirected": "and"}
 
 
-def render_flows(rows: list[list[str]]) -> SafeString:
+def render_flows(rows: list[list[str]], *, separator: str = " <br>", max_lines: int = MAX_LINES) -> SafeString:
     """`rows` come from `select_links`."""
     links = [Link(*row) for row in rows]
     links.sort(key=lambda link: [text.casefold() for text in link])
     lines = _render_lines([link for link in links if link.section != "parties"])
-    if len(lines) > MAX_LINES:
-        lines[MAX_LINES - 1 :] = [f'<span class="small soft">and {len(lines) - MAX_LINES + 1} more</span>']
+    if len(lines) > max_lines:
+        lines[max_lines - 1 :] = [f'<span class="small soft">and {len(lines) - max_lines + 1} more</span>']
     if lines:
-        return SafeString(f"<span>{' <br>'.join(lines)}</span>")
+        return SafeString(f"<span>{separator.join(lines)}</span>")
     consumers = [link.consumer for link in links if link.consumer]
     providers = [link.provider for link in links if link.provider]
     if consumers or providers:

@@ -218,9 +218,9 @@ def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
 
 
 def test_a_draft_leaves_the_header_of_a_live_integration_as_it_is(approved, ann):
-    block = OpenBlock(ann, "overview").save({"overview.project": "Unsigned", "overview.criticality": "critical"})
+    block = OpenBlock(ann, "overview").save({"overview.criticality": "critical"})
     header = parse(block.client.get(DESIGN).content).select_one(".page-head").text
-    assert ("Checkout renewal" in header, "Low" in header, "Unsigned" in header) == (True, True, False)
+    assert ("Low" in header, "Critical" in header) == (True, False)
 
 
 def test_a_finding_comes_and_goes_with_a_save_that_runs_the_rules_once(draft, ann):

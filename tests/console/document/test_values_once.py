@@ -32,7 +32,7 @@ def test_the_margin_of_the_service_levels_only_has_what_is_known(approved, ann):
 
 def test_the_overview_names_the_live_version_once(approved, ann):
     page = parse(sign_in(ann).get(f"/integrations/{SLUG}/").content)
-    assert "1.0" in read_text(page.select_one(".version-states"))
+    assert "Production · 1.0" in read_text(page.select_one(".tab-row summary"))
     assert "1.0" not in read_text(page.find(id="promise-list"))
 
 

@@ -11,7 +11,7 @@ def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):
     browser = sign_in(ann)
 
     def check(header, state):
-        assert header in strip_tags(markup(browser.get("/integrations/orders-to-payments/changes/")))
+        assert header in strip_tags(markup(browser.get("/integrations/orders-to-payments/")))
         for url in ("/integrations/", "/search/?q=orders"):
             assert f"{state}</span>" in markup(browser.get(url))
 
@@ -19,6 +19,6 @@ def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):
     review = submit(ann)
     check("0.1 in review", "In review")
     sign(review)
-    check("1.0 live", "Live")
+    check("Production · 1.0", "Live")
     submit(ann, overview=landscape.DOCUMENT["overview"] | {"purpose": "Pay for orders."})
-    check("1.0 live, 1.1 in review", "In review")
+    check("1.1 in review", "In review")

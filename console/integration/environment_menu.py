@@ -1,0 +1,34 @@
+"""The one control that chooses the environment of a page."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+from urllib.parse import urlencode
+
+from registry.models import Environment, Integration
+
+
+class Choice(NamedTuple):
+    label: str
+    url: str
+    is_current: bool
+
+
+class EnvironmentMenu(NamedTuple):
+    choices: list[Choice]
+
+    @property
+    def label(self) -> str:
+        return next(choice.label for choice in self.choices if choice.is_current)
+
+
+def build_menu(
+    integration: Integration, environments: Iterable[Environment], current: Environment, **query: str
+) -> EnvironmentMenu:
+    """Name each environment with the version that it serves. `query` is what the links keep."""
+    versions = {release["slug"]: release["version"] for release in integration.served}
+    choices = []
+    for environment in environments:
+        label = f"{environment.name} · {versions.get(environment.slug, 'not live')}"
+        url = f"?{urlencode({'environment': environment.slug, **query})}"
+        choices.append(Choice(label, url, environment == current))
+    return EnvironmentMenu(choices)
