@@ -14,6 +14,7 @@ from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
 from registry.design.alerts.listing import compute_allowed_share
+from registry.design.alerts.titles import build_title
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
 from registry.design.record.policy import CircuitBreaker
@@ -220,9 +221,9 @@ def _list_marks(integration: Integration, environment: Environment, since: datet
     for release in shorten(releases.defer("body", "revision__document"), MAX_MARKS, "marks"):
         marks.append((release.released_at, "override" if release.override else "release", _label_release(release)))
     alerts = Alert.objects.filter(integration=integration, environment=environment, started_at__gte=since)
-    starts = alerts.order_by("-started_at").values_list("started_at", "name")
-    for started_at, name in shorten(starts, MAX_MARKS, "marks"):
-        marks.append((started_at, "alert", f"Alert {name}"))
+    starts = alerts.order_by("-started_at").values_list("started_at", "name", "summary")
+    for started_at, name, summary in shorten(starts, MAX_MARKS, "marks"):
+        marks.append((started_at, "alert", f"Alert: {build_title(name, summary)}"))
     return sorted(marks, reverse=True)
 
 

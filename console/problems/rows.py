@@ -21,9 +21,9 @@ def describe_alerts(alerts: Iterable[Alert]) -> Iterator[ActionRow]:
             alert.started_at,
             "began",
             "bell",
-            f"{alert.name}: {alert.integration.name}",
+            f"{alert.title}: {alert.integration.name}",
             environment.name if environment else "",
-            ". ".join(filter(None, (alert.severity.capitalize(), alert.summary, alert.describe_state()))),
+            ". ".join(filter(None, (alert.severity.capitalize(), alert.detail, alert.describe_state()))),
             reverse("integration-alerts", args=[alert.integration.slug], query=query),
             "Investigate",
         )

@@ -8,6 +8,7 @@ from django.db import models
 from django.db.models import ExpressionWrapper, F, Q
 from django.utils import timezone
 
+from registry.design.alerts import titles
 from registry.design.alerts.listing import FAILING_CALL_ALERTS
 from registry.design.alerts.signals import MISSING_DATA, MISSING_FILE
 from registry.telemetry.current import Reading
@@ -105,6 +106,15 @@ class Alert(models.Model):
         )
 
     @property
+    def title(self) -> str:
+        return titles.build_title(self.name, self.summary)
+
+    @property
+    def detail(self) -> str:
+        """The summary for pages, which name the integration and the environment themselves."""
+        return titles.shorten_summary(self.name, self.summary)
+
+    @property
     def counts_from(self) -> datetime:
         """Its start, for the releases of its environment."""
         return self.returns_at or self.started_at
@@ -121,6 +131,11 @@ class Alert(models.Model):
     @property
     def is_silenced(self) -> bool:
         return self.silenced_until is not None and self.silenced_until > timezone.now()
+
+    def describe(self) -> str:
+        """Say what was observed, and what is special about the alert."""
+        detail = f"{self.detail.removesuffix('.')}." if self.detail else ""
+        return f"{detail} {self.describe_state()}".strip()
 
     def describe_state(self) -> str:
         """Say what is special about an alert that hasn't ended."""

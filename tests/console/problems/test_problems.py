@@ -198,9 +198,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
         create_alert(approved, name, hours=0)
     storing.refresh()
     page = sign_in(oncall).get("/problems/")
-    assert [link.label for link in page.context["cards"][0].further] == [
-        "An alert fires: IntegrationConsumerLag <b>now</b>"
-    ]
+    assert [link.label for link in page.context["cards"][0].further] == ["An alert fires: A consumer is falling behind"]
     assert page.context["rows"] == []
     assert "The service returned status 500." in text(page)
     assert "Order Service : 40 % of 500 calls failed" in text(page)
