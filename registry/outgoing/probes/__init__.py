@@ -8,9 +8,10 @@ from importlib import import_module
 from registry.design.record.durations import format_ms
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
-from registry.outgoing.probes.access import Access
+from registry.outgoing.probes import token_cache
+from registry.outgoing.probes.access import Access, RefusedError
 from registry.outgoing.probes.folders import Listing, build_listing, require_recent
-from registry.outgoing.probes.tokens import CredentialsError, Issuer, fetch_token
+from registry.outgoing.probes.tokens import CredentialsError, Issuer
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,9 +33,19 @@ def run(request: SyntheticRequest, access: Access, issuer: Issuer | None = None)
     problem, listing = "", None
     try:
         if issuer:
-            access = replace(access, secret="", token=fetch_token(issuer, request.scopes, access))
+            token, is_new = token_cache.obtain_token(issuer, request.scopes, access)
             started = time.monotonic()
-        entries = probe(request, access)
+            try:
+                entries = probe(request, replace(access, secret="", token=token))
+            except RefusedError:
+                if is_new:
+                    raise
+                # An issuer can revoke a token before it expires.
+                token, _ = token_cache.obtain_token(issuer, request.scopes, access, refused=token)
+                started = time.monotonic()
+                entries = probe(request, replace(access, secret="", token=token))
+        else:
+            entries = probe(request, access)
         if entries is not None and (listing := build_listing(request, entries)):
             require_recent(request, listing, datetime.now(UTC))
     except CredentialsError as error:

@@ -12,6 +12,11 @@ from registry.outgoing import outgoing_http, outgoing_routes
 from registry.outgoing.outgoing_http import Network, RequestError, resolve_allowed_address
 
 PORTS = {"http": 80, "https": 443, "amqp": 5672, "amqps": 5671, "sftp": 22, "ftp": 21, "ftps": 21}
+REFUSING_STATUSES = (401, 403)
+
+
+class RefusedError(RequestError):
+    """The provider doesn't accept the check's credential."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,12 +11,13 @@ from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing import outgoing_routes
 from registry.outgoing.outgoing_http import RequestError
 from registry.outgoing.outgoing_routes import format_authority
-from registry.outgoing.probes.access import Access
+from registry.outgoing.probes.access import Access, RefusedError
 
 CAUSES = {
     "UNIMPLEMENTED": "The server has no health service (grpc.health.v1.Health).",
     "NOT_FOUND": "The health service doesn't know this service.",
 }
+REFUSING_CODES = ("UNAUTHENTICATED", "PERMISSION_DENIED")
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
@@ -29,7 +30,8 @@ def probe(request: SyntheticRequest, access: Access) -> None:
             code = error.code().name
             # Only a failed connection is described by the library. Other details are the provider's text.
             cause = error.details() if code == "UNAVAILABLE" else CAUSES.get(code, "")
-            raise RequestError(f"Responded {code}, expected SERVING. {cause}".strip()) from None
+            error_type = RefusedError if code in REFUSING_CODES else RequestError
+            raise error_type(f"Responded {code}, expected SERVING. {cause}".strip()) from None
     if response.status != HealthCheckResponse.SERVING:
         raise RequestError(f"Responded {HealthCheckResponse.ServingStatus.Name(response.status)}, expected SERVING.")
 

@@ -5,7 +5,7 @@ import json
 from registry.design.definitions import schemas
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import RequestError
-from registry.outgoing.probes.access import Access
+from registry.outgoing.probes.access import REFUSING_STATUSES, Access, RefusedError
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
@@ -15,7 +15,8 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     response = access.send(request.method, request.url, request.body, headers, request.limit_s)
     if not (response.status in request.statuses if request.statuses else 200 <= response.status < 300):
         expected = " or ".join(map(str, request.statuses)) or "200 to 299"
-        raise RequestError(f"Responded {response.status}, expected {expected}.")
+        error_type = RefusedError if response.status in REFUSING_STATUSES else RequestError
+        raise error_type(f"Responded {response.status}, expected {expected}.")
     if request.body_schema and request.method != "HEAD":
         body = response.unpack()
         if body is not None and (problem := find_difference(request.body_schema, body)):

@@ -2,8 +2,9 @@
 
 import base64
 import json
+import math
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import quote_plus, urlencode
 
 from registry.outgoing.outgoing_http import RequestError, Response
@@ -26,7 +27,13 @@ class Issuer:
     """Whether the signed record named its server. Otherwise the secret's file has to name the URL."""
 
 
-def fetch_token(issuer: Issuer, scopes: tuple[str, ...], access: Access) -> str:
+class Token(NamedTuple):
+    text: str
+    lifetime_s: float
+    """0 if the issuer doesn't say."""
+
+
+def fetch_token(issuer: Issuer, scopes: tuple[str, ...], access: Access) -> Token:
     """Raises CredentialsError, BlockedAddressError or RequestError."""
     client_id, client_secret = _read_credentials(issuer, access)
     fields = {"grant_type": "client_credentials"}
@@ -44,7 +51,16 @@ def fetch_token(issuer: Issuer, scopes: tuple[str, ...], access: Access) -> str:
     token = answer.get("access_token")
     if not (isinstance(token, str) and token and token.isascii() and token.isprintable()):
         raise RequestError(f"The token endpoint responded {response.status}, without a token.")
-    return token
+    return Token(token, _parse_lifetime(answer.get("expires_in")))
+
+
+def _parse_lifetime(expires_in: Any) -> float:
+    """Some issuers send the number as a string."""
+    try:
+        seconds = float(expires_in)
+    except (TypeError, ValueError, OverflowError):
+        return 0
+    return seconds if math.isfinite(seconds) else 0
 
 
 def _read_credentials(issuer: Issuer, access: Access) -> tuple[str, str]:

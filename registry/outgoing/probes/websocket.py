@@ -13,7 +13,7 @@ from websockets.exceptions import InvalidStatus
 from registry.design.record.websockets import to_socket_url
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import RequestError
-from registry.outgoing.probes.access import Access
+from registry.outgoing.probes.access import REFUSING_STATUSES, Access, RefusedError
 from registry.outgoing.probes.http import find_difference
 
 
@@ -27,7 +27,8 @@ def probe(request: SyntheticRequest, access: Access) -> None:
         try:
             frame = asyncio.run(_receive_frame(sock, request, access))
         except InvalidStatus as error:
-            raise RequestError(f"Responded {error.response.status_code}, expected 101.") from None
+            error_type = RefusedError if error.response.status_code in REFUSING_STATUSES else RequestError
+            raise error_type(f"Responded {error.response.status_code}, expected 101.") from None
     problems = [find_difference(schema, frame) for schema in request.frame_schemas] if frame is not None else []
     if problems and all(problems):
         raise RequestError(problems[0])
