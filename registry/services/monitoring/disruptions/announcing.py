@@ -66,9 +66,10 @@ def _load_disruptions(kind: Kind, now: datetime) -> list[TrackedDisruption]:
             row = Disruption(
                 kind=kind.name, key=symptom.key, group=group, outage_started_at=now, is_backlog=is_first_look
             )
+        disruption = TrackedDisruption(kind, symptom, row)
         if may_have_missed_failures:
-            row.calm_since = None
-        disruptions.append(TrackedDisruption(kind, symptom, row))
+            disruption.resume(now)
+        disruptions.append(disruption)
     watch.looked_at = now
     watch.save()
     return disruptions
@@ -127,7 +128,7 @@ def _find_relieved_ids(outage: list[TrackedDisruption], now: datetime) -> set[in
     for disruption in outage:
         if disruption.row.has_recovered:
             recovered_ids.update(disruption.row.notified_ids)
-        elif not disruption.is_settled(now):
+        elif disruption.is_awaited(now):
             waiting_ids.update(disruption.row.notified_ids)
     return recovered_ids - waiting_ids
 

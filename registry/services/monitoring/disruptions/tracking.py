@@ -53,6 +53,18 @@ class TrackedDisruption:
         """Whether it has recovered or gone quiet. A consumer that has fallen silent doesn't keep an outage open."""
         return self.row.has_recovered or self.row.failed_at < now - DORMANT_AFTER
 
+    def is_awaited(self, now: datetime) -> bool:
+        """Whether the news of a recovery waits for it. After a worker's pause, a calm one only looks dormant."""
+        calm_since = self.row.calm_since
+        is_recovering = not self.row.has_recovered and calm_since is not None and calm_since > now - DORMANT_AFTER
+        return is_recovering or not self.is_settled(now)
+
+    def resume(self, now: datetime) -> None:
+        """Go on after a time in which no worker looked. That time wasn't calm, and is no reason to forget an outage."""
+        self.row.calm_since = None
+        if self.row.notified_ids and self.kind.recovery_kind:
+            self.row.failed_at = max(self.row.failed_at, now - self.kind.forgotten_after + DORMANT_AFTER)
+
     def can_be_joined(self, now: datetime) -> bool:
         is_recent = self.row.outage_started_at > now - JOINS_WITHIN
         return is_recent and not self.row.is_backlog and not self.is_settled(now)

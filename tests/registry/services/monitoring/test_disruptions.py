@@ -159,6 +159,25 @@ def test_minutes_in_which_the_registry_was_down_are_not_calm(fleet, cora):
     assert list_notices(cora) == [BROKEN]
 
 
+@pytest.mark.parametrize("stopped_minutes", [0, 3, 6, 90, 3_000])
+@pytest.mark.parametrize("late_minutes", [0, 2])
+def test_recovered_follows_however_long_the_worker_was_stopped(
+    fleet, approve, cora, mailoutbox, stopped_minutes, late_minutes
+):
+    """`late_minutes` pass before the second caller calls again."""
+    approve("refunds")
+    fleet.run(2, BAD, refunds=BAD)
+    outbox.deliver()
+    fleet.now += timedelta(minutes=stopped_minutes)
+    fleet.run(late_minutes, GOOD)
+    fleet.run(22, GOOD, refunds=GOOD)
+    outbox.deliver()
+    assert list_notices(cora) == [BROKEN, RECOVERED]
+    [recovery] = [mail for mail in mailoutbox if mail.to == [cora.email] and RECOVERED in mail.subject]
+    assert "Refunds" in recovery.body and "Orders to payments" in recovery.body
+    assert Event.objects.filter(kind="contract.recovered").count() == 2
+
+
 def test_telemetry_is_enough_and_its_loss_is_no_recovery(fleet, cora):
     observe(Calls(failure_share=1), minutes_ago=(2, 1, 0))
     fleet.run(23)
