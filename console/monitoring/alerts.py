@@ -63,6 +63,7 @@ def _describe_signed_alerts(integration: Integration, environment: Environment) 
         "reasons": list(
             dict.fromkeys(state.verdict.reason for state in states if state.verdict not in (LOADED, state.input))
         ),
+        "is_unread": any(state.verdict.is_unread for state in states),
         "alertmanager": evidence.servers.alertmanager,
         "read_at": states[0].read_at,
         "unsigned_count": count_unsigned_alerts(states, environment, evidence),

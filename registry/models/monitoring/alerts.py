@@ -87,6 +87,8 @@ class Alert(models.Model):
     """The environment in its label, if the registry has moved it to the one that has the trouble."""
     returns_at = models.DateTimeField(null=True)
     """If the trouble has spread to the environment that it was moved from: when it would have fired there."""
+    lost_at = models.DateTimeField(null=True)
+    """If it ended while Prometheus couldn't be read: when Prometheus was last heard of."""
 
     objects = AlertQuerySet.as_manager()
 
@@ -122,6 +124,13 @@ class Alert(models.Model):
     @property
     def heard_at(self) -> datetime:
         return max(self.seen_at, self.polled_at or self.seen_at)
+
+    @property
+    def vanished_at(self) -> datetime | None:
+        """When it was last heard of, if it no longer counts as firing although nobody saw its trouble end."""
+        if self.ended_at:
+            return self.lost_at
+        return self.heard_at if self.heard_at < timezone.now() - REPEATED_WITHIN else None
 
     @property
     def is_confirmed(self) -> bool:

@@ -5,17 +5,19 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from django.db import transaction
-from django.db.models import Exists, OuterRef, Subquery
+from django.db.models import Exists, F, OuterRef, Subquery
+from django.db.models.functions import Greatest
 from django.utils import timezone
 
 from registry.access import permissions
 from registry.formats.monitoring.proof_rules import TEST_LABEL
-from registry.models import Alert, Alertmanager, AlertTest, Environment, Integration, Person
+from registry.models import Alert, Alertmanager, AlertTest, Environment, Integration, Person, RuleReading
 from registry.models.monitoring.alerts import RETENTION
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import safeguard
 from registry.services.monitoring.alert_origins import origins
+from registry.services.server_readings import load_servers
 from registry.support.errors import Conflict
 
 MAX_NAME_LENGTH = 300
@@ -149,6 +151,26 @@ def save_rows(rows: Sequence[Alert], *further_fields: str) -> None:
         update_fields=("name", "severity", "summary", "ended_at", *further_fields),
     )
     _end_other_starts(rows)
+    firing_again = [row.pk for row in rows if row.ended_at is None]
+    Alert.objects.filter(pk__in=firing_again, lost_at__isnull=False).update(lost_at=None)
+    note_lost([row for row in rows if row.ended_at])
+
+
+def note_lost(ended: Sequence[Alert]) -> None:
+    """Alertmanager resolves every alert that Prometheus stops repeating, so such an end says nothing of the trouble."""
+    if not ended or not RuleReading.objects.exclude(problem="").exists():
+        return
+    for environment in Environment.objects.all():
+        prometheus = load_servers(environment).prometheus
+        if prometheus is None or not prometheus.problem:
+            continue
+        own_ids = (environment.pk, None) if environment.is_production else (environment.pk,)
+        lost = Alert.objects.filter(pk__in=[alert.pk for alert in ended if alert.environment_id in own_ids])
+        if prometheus.read_at is None:
+            lost.update(lost_at=F("started_at"))
+        else:
+            lost = lost.filter(ended_at__gt=prometheus.read_at)
+            lost.update(lost_at=Greatest(F("started_at"), prometheus.read_at))
 
 
 def _round_down(at: datetime) -> datetime:

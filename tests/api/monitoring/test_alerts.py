@@ -65,7 +65,7 @@ def test_an_alert_is_shown_until_it_is_resolved(
     assert (row["name"], row["severity"], row["environment"]) == ("HighErrorRate", "high", "production")
     assert row["is_firing"] and get_alert_check_state(approved) == "failed"
     page = sign_in(oncall).get(reverse("live", args=[approved.slug]))
-    assert "HighErrorRate (high) in Production, started just now" in text(page)
+    assert "High error rate (high) in Production, started just now" in text(page)
     assert "&lt;b&gt;fail&lt;/b&gt;" in page.content.decode()
 
     send(firing | {"status": "resolved", "endsAt": (timezone.now() + timedelta(seconds=1)).isoformat()})

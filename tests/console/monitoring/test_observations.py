@@ -189,7 +189,7 @@ def test_the_form_names_problems_and_never_shows_the_secret(ada, ann):
     assert "Write it like https://prometheus.example.com" in text(sign_in(ada).post(url, settings))
     sign_in(ada).post(url, settings | {"url": "https://prometheus.example.com/"})
     assert b"open-up" not in sign_in(ada).get(url).content
-    assert "The server hasn't been read yet. Entries may be missing." in text(sign_in(ann).get("/problems/"))
+    assert "Prometheus hasn't been read yet. Entries may be missing." in text(sign_in(ann).get("/problems/"))
     sign_in(ada).post(url, {"disconnect": ""})
     assert not TelemetryServer.objects.exists()
 

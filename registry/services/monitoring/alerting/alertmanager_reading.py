@@ -144,12 +144,14 @@ def _end_absent_alerts(server: Alertmanager, snapshot: Snapshot) -> None:
     absent = Alert.objects.firing().filter(seen_at__lt=snapshot.taken_at).exclude(polled_at=snapshot.taken_at)
     connected = [other.environment for other in Alertmanager.objects.select_related("environment")]
     has_just_started = snapshot.taken_at - snapshot.running_since < RESENT_WITHIN
-    ended_keys = []
+    ended = []
     for alert in absent.select_related("environment"):
         if has_just_started and alert.heard_at < snapshot.running_since:
             continue
         # Another environment's alert may come from an Alertmanager that isn't connected.
         is_answering = list_answering(alert.environment, connected)[:1] in ([], [server.environment])
         if alert.environment == server.environment or (alert.polled_at and is_answering):
-            ended_keys.append(alert.pk)
+            ended.append(alert)
+    ended_keys = [alert.pk for alert in ended]
     Alert.objects.filter(pk__in=ended_keys).update(ended_at=Greatest(F("started_at"), snapshot.taken_at))
+    alerts.note_lost(ended)

@@ -11,7 +11,7 @@ from registry.formats.monitoring.routing_tree import LoadedRoute, UnknownPattern
 from registry.models import Alertmanager
 from registry.services.monitoring.alerting.evidence import AlertEvidence
 from registry.services.monitoring.alerting.notifications import describe_failures, list_failing
-from registry.services.monitoring.alerting.verdicts import LOADED, State, Verdict
+from registry.services.monitoring.alerting.verdicts import LOADED, State, Verdict, doubt_server
 from registry.services.server_readings import explain_unread
 
 _QUIET_HOURS = Verdict(State.NOT_KNOWN, "Alertmanager mutes its route at certain times.")
@@ -43,7 +43,7 @@ class Routing:
 def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertEvidence, now: datetime) -> Routing:
     alertmanager = evidence.servers.alertmanager
     if reason := explain_unread("Alertmanager", alertmanager, now):
-        doubt = Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=alertmanager is not None)
+        doubt = doubt_server(reason, is_connected=alertmanager is not None)
         return Routing(doubt, doubt)
     assert alertmanager is not None
     try:

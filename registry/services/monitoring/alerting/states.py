@@ -13,7 +13,7 @@ from registry.formats.monitoring.variants import Variant, list_variants, select_
 from registry.models import Environment
 from registry.services.monitoring.alerting.evidence import AlertEvidence, Input, RuleSet
 from registry.services.monitoring.alerting.routing import Routing, check_routing
-from registry.services.monitoring.alerting.verdicts import LOADED, State, Verdict
+from registry.services.monitoring.alerting.verdicts import LOADED, State, Verdict, doubt_server
 from registry.services.server_readings import explain_unread
 
 OVERWRITTEN = "Prometheus overwrites the registry's label “{}”. Add honor_labels: true to its scrape job."
@@ -144,7 +144,7 @@ def _check_rule(
 ) -> Verdict:
     prometheus = evidence.servers.prometheus
     if reason := explain_unread("Prometheus", prometheus, now):
-        return Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=prometheus is not None)
+        return doubt_server(reason, is_connected=prometheus is not None)
     assert prometheus is not None
     rule_sets = _select_rule_sets(evidence, environment)
     if not rule_sets:

@@ -20,6 +20,8 @@ class Verdict(NamedTuple):
     reason: str = ""
     is_installation_wide: bool = False
     was_set_up: bool = True
+    is_unread: bool = False
+    """Whether a connected server doesn't answer, which setting alerts up again wouldn't cure."""
 
     @property
     def rank(self) -> int:
@@ -27,3 +29,7 @@ class Verdict(NamedTuple):
 
 
 LOADED = Verdict(State.LOADED)
+
+
+def doubt_server(reason: str, *, is_connected: bool) -> Verdict:
+    return Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=is_connected, is_unread=is_connected)

@@ -72,6 +72,8 @@ def _judge(kind: Kind, sentence: str, verdict: verdicts.Verdict, alert: AlertSta
         state, text, is_shared = State.FAILS, alert.routing.muting, False
     elif verdict.state == verdicts.State.NOT_KNOWN:
         state, step = State.NOT_KNOWN, set_up
+        if verdict.is_unread:
+            step = Step("See the alerts", build_path("problems") + "?source=alerts")
     else:
         state = State.HOLDS if verdict == verdicts.LOADED else State.FAILS
     title = TITLES[kind] if state == State.FAILS else ""
