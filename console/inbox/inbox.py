@@ -70,7 +70,6 @@ def inbox(request: PageRequest) -> HttpResponse:
         "recent": list_other_approvals(news),
         "scheduled": shorten(queries.select_scheduled(), MAX_SCHEDULED, "scheduled releases"),
         "has_change_sets": present.has_change_sets,
-        "has_open_reviews": present.has_open_reviews,
         "may_edit": "write_record" in granted,
         "organisation_name": present.set_up_name,
         "set_up_steps": steps.list_steps(has_integrations=present.has_integrations) if shows_steps else [],

@@ -43,7 +43,6 @@ def check_presence(person: Person) -> Any:
         has_stuck_reviews=Exists(ReviewCheck.objects.exclude(obstacle="")),
         has_reorganisations=Exists(Reorganisation.objects.filter(state=Reorganisation.State.WAITING)),
         has_roll_backs=Exists(_select_roll_backs(person)),
-        has_open_reviews=Exists(Review.objects.open()),
         has_visits=Exists(visits),
         has_notices=Exists(Notice.objects.filter(person=person)),
         has_unread=Exists(Notice.objects.filter(person=person, read_at=None)),
@@ -58,7 +57,7 @@ def check_presence(person: Person) -> Any:
     flags = ("has_threads", "has_visits", "has_notices", "has_dead_letters", "has_due_reviews", "has_integrations")
     upkeep = ("has_promotions", "has_stuck_reviews", "has_reorganisations", "has_roll_backs", "has_change_sets")
     return row.values_list(
-        *flags, *upkeep, "lacks_destinations", "has_unread", "has_open_reviews", "is_alone", "set_up_name", named=True
+        *flags, *upkeep, "lacks_destinations", "has_unread", "is_alone", "set_up_name", named=True
     ).get()
 
 
@@ -99,7 +98,7 @@ def select_drafts(person: Person) -> QuerySet[Any, Any]:
     integrations = integrations.annotate(
         version=_format_version("current"), last_review=Subquery(rounds.values("state")[:1])
     )
-    return _select_fields(integrations, "name", "slug", "purpose", "updated_at", "version", "last_review")
+    return _select_fields(integrations, "name", "slug", "updated_at", "version", "last_review")
 
 
 def select_submitted(person: Person) -> QuerySet[Any, Any]:

@@ -35,7 +35,7 @@ def test_the_inbox_names_an_approved_version_once(approved, ann, mallory):
     page = text(sign_in(ann).get("/"))
     assert "Approved: Orders to payments 1.0 It is live in" in page
     assert page.count("Orders to payments") == 1
-    assert "Recently approved: Orders to payments 1.0" in text(sign_in(mallory).get("/"))
+    assert "Recently approved Orders to payments 1.0" in text(sign_in(mallory).get("/"))
 
 
 def test_a_notice_keeps_what_its_title_lacks(review, ann, cora):

@@ -179,7 +179,7 @@ def test_inbox_is_truncated_with_a_constant_query_count(review: Review, ann: Per
 
 def test_empty_inbox_shows_an_empty_state(review: Review, mallory: Person) -> None:
     page = text(get_home_page(mallory))
-    assert "All done. Reviews to sign and comments to answer appear here." in page
+    assert "Nothing waits for you" in page
 
 
 def list_urgent_sources(person: Person) -> list[tuple[str, int, bool]]:

@@ -106,7 +106,7 @@ def test_an_existing_installation_is_not_asked_to_set_up(catalog, ada):
 def test_the_set_up_list_is_for_administrators_and_can_be_hidden(set_up):
     assert "Invite people Give them roles" in text(set_up.get("/"))
     colleague = sign_in(landscape.create_person("bob", "Bob Brown"))
-    assert "Invite people Done" in text(set_up.get("/"))
+    assert "Done: Invite people" in text(set_up.get("/"))
     assert "Set up Acme" not in text(colleague.get("/"))
     assert colleague.post("/set-up/hide/").status_code == 403
     assert "Set up Acme" not in text(set_up.post("/set-up/hide/", follow=True))
