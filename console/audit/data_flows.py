@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from console.lists import list_exports, listings
 from console.requests import PageRequest
+from registry.design.flow_sentences import VERBS
 from registry.design.record import labels
 from registry.design.record.classification import FILTER_VALUES, UNCLASSIFIED
 from registry.models import System, data_flows, paginate
@@ -32,6 +33,7 @@ def flows(request: PageRequest) -> HttpResponse:
         "approvals": query.load_approvals(page.rows),
         "day": query.day,
         "view": view,
+        "verbs": VERBS,
         "views": VIEWS,
         "unclassified_count": unclassified.order_by()[: MAX_COUNT + 1].count(),
         "counted_up_to": MAX_COUNT,

@@ -1,10 +1,10 @@
 """What the review of a first version begins with: who talks to whom, and the worst case of a call."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from registry.design.flows import trace_contract
-from registry.design.quantities.plurals import join_words
+from registry.design.flow_sentences import EVENTS, Route, describe_flow, describe_flows
+from registry.design.flows import trace_contract, trace_message
 from registry.design.record import labels
 from registry.design.record.contracts import Contract
 from registry.design.record.system_names import SystemNames
@@ -36,36 +36,28 @@ def _iter_contracts(view: DocumentView, names: dict[str, str]) -> Iterator[Conne
         flow = trace_contract(contract)
         if not (flow.source and flow.target and contract.protocol):
             continue
-        source, target, through = (names.get(slug, slug) for slug in (flow.source, flow.target, flow.through))
-        protocol = labels.name_protocol(contract.protocol, contract.protocol_name)
-        if flow.kind == "undirected":
-            sentence = f"{source} and {target} exchange files"
-        elif contract.protocol == "file":
-            sentence = f"{source} sends files to {target}"
-        elif flow.kind == "message":
-            sentence = f"{source} sends messages to {target} over {protocol}"
-        else:
-            sentence = f"{source} {'calls' if contract.traits.is_call else 'connects to'} {target} over {protocol}"
-        if through:
-            sentence += f", through {through}"
-        if len(view.record.contracts) > 1:
-            sentence += f" ({contract.name})"
-        yield Connection(f"{sentence}.", _list_worst_cases(contract, view.names.get_by_slug("environments")))
+        route = Route(flow.rename(names), labels.name_protocol(contract.protocol, contract.protocol_name))
+        worst_cases = _list_worst_cases(contract, view.names.get_by_slug("environments"))
+        prefix = f"{contract.name}: " if len(view.record.contracts) > 1 else ""
+        yield Connection(f"{prefix}{describe_flow(route)}.", worst_cases)
 
 
 def _iter_messages(view: DocumentView, names: dict[str, str]) -> Iterator[Connection]:
     tracer = TopicTracer(view.record, SystemNames(view.record, names))
     for topic in tracer.topics:
         users = tracer.trace(topic)
-        if users.writer:
-            readers = join_words(names.get(slug, slug) for slug in users.readers) if users.are_readers_stated else ""
-            sentence = f"{names.get(users.writer, users.writer)} writes to {topic.name}"
-            yield Connection(f"{sentence}, for {readers}." if readers else f"{sentence}.")
+        if users.writer and users.readers and users.are_readers_stated:
+            yield from _describe_messages(users.writer, users.readers, names, topic.name or EVENTS)
+        elif users.writer:
+            yield from _describe_messages(users.writer, [topic.name or ""], names, EVENTS)
     for event in view.record.events:
-        if event.webhook and event.published_by and event.consumed_by:
-            readers = join_words(names.get(slug, slug) for slug in event.consumed_by)
-            publisher = names.get(event.published_by, event.published_by)
-            yield Connection(f"{publisher} sends {event.name} to {readers} by webhook.")
+        if event.webhook and event.published_by:
+            yield from _describe_messages(event.published_by, event.consumed_by, names, f"{event.name} by webhook")
+
+
+def _describe_messages(writer: str, readers: Iterable[str], names: dict[str, str], channel: str) -> list[Connection]:
+    routes = [Route(trace_message(writer, reader).rename(names), channel) for reader in readers]
+    return [Connection(f"{sentence}.") for sentence in describe_flows(routes)]
 
 
 def _list_worst_cases(contract: Contract, environment_names: dict[str, str]) -> tuple[str, ...]:

@@ -1,6 +1,7 @@
 """What flows from which system, through which, to which. The diagram, the map and the catalog all ask here."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Literal
 
@@ -32,6 +33,10 @@ class Flow:
     @property
     def is_upload(self) -> bool:
         return self.kind == "message" and not self.is_from_provider
+
+    def rename(self, names: Mapping[str, str]) -> "Flow":
+        consumer, provider, through = (names.get(slug, slug) for slug in (self.consumer, self.provider, self.through))
+        return replace(self, consumer=consumer, provider=provider, through=through)
 
     def list_hops(self) -> list[tuple[str, str]]:
         stops = (self.source, self.through, self.target) if self.through else (self.source, self.target)

@@ -25,20 +25,21 @@ REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.in
 _LINKS = """ARRAY(
     SELECT ARRAY[section, protocol, protocol_name, written_by,
         coalesce((SELECT name FROM registry_system WHERE slug = consumer), consumer),
-        coalesce((SELECT name FROM registry_system WHERE slug = provider), provider)]::text[]
+        coalesce((SELECT name FROM registry_system WHERE slug = provider), provider),
+        coalesce((SELECT name FROM registry_system WHERE slug = through), through)]::text[]
     FROM (SELECT {} AS id OFFSET 0) version, LATERAL (
         SELECT 'parties', '', '', '', CASE role WHEN 'consumer' THEN system_slug ELSE '' END,
-            CASE role WHEN 'provider' THEN system_slug ELSE '' END
+            CASE role WHEN 'provider' THEN system_slug ELSE '' END, ''
         FROM registry_indexedparty WHERE revision_id = version.id
-        UNION SELECT 'contracts', protocol, protocol_name, written_by, consumer_slug, provider_slug
+        UNION SELECT 'contracts', protocol, protocol_name, written_by, consumer_slug, provider_slug, through_slug
         FROM registry_indexedcontract WHERE revision_id = version.id
-        UNION SELECT 'events', '', '', '', unnest(consumer_slugs), publisher_slug
+        UNION SELECT 'events', '', '', '', unnest(consumer_slugs), publisher_slug, ''
         FROM registry_indexedevent WHERE revision_id = version.id
-        UNION SELECT section, '', '', '', system, needed
+        UNION SELECT CASE role WHEN 'possible_reader' THEN role ELSE section END, '', '', '', system, needed, ''
         FROM registry_indexedsystem WHERE revision_id = version.id AND section IN ('topics', 'saga') AND needed <> ''
             AND (role <> 'possible_reader' OR system IN (
                 SELECT system_slug FROM registry_indexedparty WHERE revision_id = version.id AND role = 'consumer'))
-    ) link (section, protocol, protocol_name, written_by, consumer, provider))"""
+    ) link (section, protocol, protocol_name, written_by, consumer, provider, through))"""
 _LIVE_PERIODS = """
     FROM registry_liveperiod period JOIN registry_environment environment ON environment.id = period.environment_id
     WHERE period.integration_id = {} AND ended_at IS NULL ORDER BY is_production DESC, position, slug, period.id"""
@@ -58,6 +59,7 @@ class Link(NamedTuple):
     written_by: str
     consumer: str
     provider: str
+    through: str
 
 
 def select_links(revision: str | Sql) -> Sql:

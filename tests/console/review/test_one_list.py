@@ -154,7 +154,7 @@ def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora
     submit(document, ann)
     opening = read_text(parse(sign_in(cora).get(REVIEW).content).select_one(".review-summary"))
     assert opening.startswith(
-        "First version Order Service calls Payment Service over REST. "
+        "First version Order Service calls Payment Service (REST). "
         "Worst case: 3 attempts, and 9 s in all. In Staging: 1 attempt, and 9 s in all."
     )
     assert document["overview"]["purpose"] in opening
@@ -174,4 +174,4 @@ def test_without_a_timeout_the_worst_case_has_no_limit(draft, ann, cora):
 def test_the_opening_ignores_the_name_of_a_protocol_that_was_chosen_before():
     contract = {"consumer": "till", "provider": "bank", "protocol": "rest", "protocol_name": "HL7"}
     [connection] = list_connections(DocumentView(documents.parse({"contracts": [contract]})))
-    assert connection.sentence == "till calls bank over REST."
+    assert connection.sentence == "till calls bank (REST)."
