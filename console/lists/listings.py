@@ -247,7 +247,7 @@ SYSTEMS = Listing(
         Column("consumes", "Consumer in", is_number=True),
         Column("tokens", "Tokens", is_number=True),
     ),
-    default_columns=("team", "description", "provides", "consumes", "tokens"),
+    default_columns=("team", "description", "provides", "consumes"),
 )
 
 TEAMS = Listing(
