@@ -4,7 +4,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
+from registry.design.flow_sentences import EVENTS, SAGA
 from registry.design.flows import Flow, trace_flow, trace_message
+from registry.design.record import labels
 from registry.formats.exporters.landscape import Agreement
 
 
@@ -18,7 +20,7 @@ class Dependency:
     provider: str
     kind: Literal["contract", "topic", "event", "saga", "party"]
     name: str = ""
-    is_file: bool = False
+    protocol: str = ""
     event_type: str = ""
     expected_per_minute: int = 0
     is_stated: bool = True
@@ -67,20 +69,20 @@ def _iter_described(agreement: Agreement) -> Iterator[Dependency]:
                 needed,
                 "contract",
                 contract.name,
-                is_file=contract.protocol == "file",
-                expected_per_minute=contract.expected_per_minute,
+                protocol=labels.name_protocol(contract.protocol, contract.protocol_name),
+                expected_per_minute=0 if contract.protocol == "file" else contract.expected_per_minute,
             )
     for topic in agreement.topics:
         for reader in topic.readers or [""]:
             flow = trace_message(topic.producer, reader)
             yield Dependency(
-                agreement, flow, reader, topic.producer, "topic", topic.name, is_stated=topic.are_readers_stated
+                agreement, flow, reader, topic.producer, "topic", topic.name, EVENTS, is_stated=topic.are_readers_stated
             )
     for need in agreement.list_saga_needs():
         flow = trace_flow("", need.system, need.needed)
-        yield Dependency(agreement, flow, need.system, need.needed, "saga", need.subject)
+        yield Dependency(agreement, flow, need.system, need.needed, "saga", need.subject, SAGA)
     for event in agreement.events:
         name = event.name or event.type
         for reader in event.consumers or [""]:
             flow = trace_message(event.publisher, reader)
-            yield Dependency(agreement, flow, reader, event.publisher, "event", name, event_type=event.type)
+            yield Dependency(agreement, flow, reader, event.publisher, "event", name, EVENTS, event_type=event.type)

@@ -1,7 +1,6 @@
 """The map of all systems and their integrations, and what depends on a system."""
 
 from dataclasses import replace
-from itertools import chain
 from typing import Any, get_args
 
 from django.db.models import QuerySet
@@ -9,10 +8,11 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import render
 from django.utils.safestring import mark_safe
 
-from console.catalog import appearances, landscape_lines, landscape_selection, landscape_teams, neighborhoods
+from console.catalog import appearances, landscape_selection, landscape_teams, neighborhoods
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
-from console.catalog.states import States, list_failing_callers
+from console.catalog.landscape_states import MapStates
+from console.catalog.states import State, list_failing_callers
 from console.current_user import get_user
 from console.lists.list_pages import Menu
 from console.lists.listings import clean_param
@@ -20,7 +20,7 @@ from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.base import is_slug
 from registry.design.record.overview import Criticality, IntegrationType
-from registry.formats.exporters.landscape import LayoutError, LayoutTimeout, LineStatus, write_landscape_mermaid
+from registry.formats.exporters.landscape import LayoutError, LayoutTimeout, Status, write_landscape_mermaid
 from registry.models import Environment, Integration, Person, System, Team
 from registry.models.landscape import MapFilters
 from registry.support.shortening import shorten
@@ -39,14 +39,14 @@ def landscape(request: PageRequest) -> HttpResponse:
         graph, has_more_observed = add_observed_lines(view.graph, filters, system)
         view = replace(view, graph=graph)
     places = view.graph.places
+    links = shorten(view.graph.links, maps.MAX_LISTED, "lines")
+    states = MapStates(view.graph, links, filters.environment)
     if "selected" in request.GET:
-        selection = landscape_selection.describe(view.graph, request.GET["selected"], filters.environment)
+        selection = landscape_selection.describe(states, request.GET["selected"])
         if selection is None:
             raise Http404
         return render(request, "console/catalog/landscape/selection.html", {"selection": selection})
-    links = shorten(view.graph.links, maps.MAX_LISTED, "lines")
-    states = States(chain.from_iterable(link.versions for link in links), filters.environment)
-    statuses = landscape_lines.summarize(view.graph, links, states)
+    line_states = {link.key: states.decide_line(link) for link in links}
     context: dict[str, Any] = {
         "map_view": view,
         "has_more_observed": has_more_observed,
@@ -54,21 +54,23 @@ def landscape(request: PageRequest) -> HttpResponse:
         "system": system,
         "environment": filters.environment,
         "lines": [
-            (maps.build_line_id(link), link, places[link.start], places[link.end], statuses[link.key]) for link in links
+            (maps.build_line_id(link), link, view.graph.describe_link(link), line_states[link.key]) for link in links
         ],
         "is_drawn": is_drawn,
         "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
         "menus": _build_menus(filters),
-        "opens_menus": filters != MapFilters(),
         "is_filtered": filters != MapFilters() or bool(system),
         "query": request.GET.urlencode(),
     }
     if not is_drawn:
         context |= _summarize(view, filters, get_user(request))
     elif places:
-        context |= _draw(view, statuses)
-        broken = [link for link in links if (status := statuses[link.key]) and status.is_outage]
-        context["failing"] = sorted({places[link.needed_end].title for link in broken})
+        context |= _draw(view, line_states | {key: states.decide_place(place) for key, place in places.items()})
+        failing = set()
+        for link in links:
+            if line_states[link.key].is_outage and not line_states[link.key].lacks_credentials:
+                failing.add(places[link.needed_end].title)
+        context["failing"] = sorted(failing)
     if system:
         context |= appearances.describe_doubts(system, filters)
     if system and not view.direct:
@@ -88,10 +90,10 @@ def _summarize(view: maps.MapView, filters: MapFilters, by: Person) -> dict[str,
     return context | landscape_teams.build_context(filters, callers, by)
 
 
-def _draw(view: maps.MapView, statuses: dict[str, LineStatus | None]) -> dict[str, Any]:
+def _draw(view: maps.MapView, states: dict[str, State]) -> dict[str, Any]:
     """Return the map for the template, or why there is none."""
     try:
-        svg = maps.draw(view, statuses)
+        svg = maps.draw(view, {key: Status(state.level, state.text, state.shape) for key, state in states.items()})
     except LayoutError as error:
         return {"map_timed_out": isinstance(error, LayoutTimeout)}
     # The map comes from the project's own exporter, which escapes its text.

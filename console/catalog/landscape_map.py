@@ -17,10 +17,10 @@ from registry.formats.exporters.landscape import (
     Layout,
     LayoutError,
     LayoutTimeout,
-    LineStatus,
     Link,
     MapNode,
     Reach,
+    Status,
     System,
     arrange,
     build_graph,
@@ -160,7 +160,7 @@ def count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], di
     return counts, names, is_complete
 
 
-def draw(view: MapView, statuses: dict[str, LineStatus | None]) -> str:
+def draw(view: MapView, statuses: dict[str, Status]) -> str:
     """Return the SVG. Raises LayoutError if Graphviz failed, and LayoutTimeout if it found no layout in time."""
     layout = _find_layout(build_layout_request(view.graph))
     focus = view.focus.key if view.focus else ""
@@ -171,7 +171,7 @@ def draw(view: MapView, statuses: dict[str, LineStatus | None]) -> str:
 
 def _find_layout(graph_json: str) -> dict[str, Any]:
     """Return the layout, which is cached for a day. A timeout is cached for a minute, as an empty layout."""
-    key = f"landscape:narrow-layout:{compute_digest(graph_json.encode())}"
+    key = f"landscape:box-layout:{compute_digest(graph_json.encode())}"
     layout: dict[str, Any] | None = cache.get(key)
     if layout == {}:
         raise LayoutTimeout("took too long a moment ago")

@@ -44,8 +44,7 @@ def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dic
     else:
         middle = next((team for team in tile_teams if team.is_own), None)
     if middle:
-        own_systems = list(middle.systems.all())
-        slugs = {system.slug for system in own_systems}
+        slugs = set(middle.systems.values_list("slug", flat=True))
         around = neighborhoods.load_for_team(middle.slug, slugs, replace(filters, team=""))
-        context |= {"around": around, "title": middle.name, "members": own_systems}
+        context |= {"around": around, "title": middle.name}
     return context

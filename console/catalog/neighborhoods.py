@@ -10,11 +10,10 @@ from django.db.models import Q, QuerySet
 from django.urls import reverse
 
 from console.catalog.dependencies import Dependency, list_dependencies
-from console.catalog.states import NOT_MEASURED, PLANNED, State, States, list_failing_callers
-from registry.design.quantities.plurals import join_words
+from console.catalog.integration_rows import Row, build_rows
+from console.catalog.states import NOT_MEASURED, State, States, list_failing_callers
 from registry.design.record.base import is_slug
 from registry.formats.exporters.landscape import Agreement, System
-from registry.formats.exporters.landscape.graph import max_criticality
 from registry.models import IndexedParty, IndexedSystem, IndexedTopic, landscape
 from registry.models.landscape import MapFilters
 from registry.support import shortening
@@ -51,16 +50,6 @@ class Side:
         return [(box.state.level, (1_000 * row + 500) // row_count) for row, box in enumerate(self.boxes)][::-1]
 
 
-@dataclass(frozen=True, slots=True)
-class Row:
-    agreement: Agreement
-    sentences: list[str]
-    channels: list[Dependency]
-    criticality: str
-    state: State
-    expected_load: int = 0
-
-
 class Neighborhood:
     """`is_own` says whether a system of a version is in the middle of the picture."""
 
@@ -90,7 +79,7 @@ class Neighborhood:
                     self.provided.append(dependency)
                 if not provides:
                     self.consumed.append(dependency)
-        self.systems = {slug: System(slug, slug or "an unnamed system") for slug in slugs}
+        self.systems = {slug: System(slug, slug) for slug in slugs}
         self.systems |= {system.slug: system for system in landscape.list_catalog_systems(slugs)}
         self.is_complete = "integrations" not in shortening.get_omissions().nouns
 
@@ -104,36 +93,22 @@ class Neighborhood:
 
     @cached_property
     def state(self) -> State | None:
-        """The state of the box in the centre. It has no error rate, because one caller's rate isn't that of all."""
+        """The state of the box in the centre. If integrations are left out, only a problem is certain."""
         if not self.dependencies:
             return None
-        state = self.states.decide(self.dependencies)
-        received = self.states.decide(self.provided)
-        load = received.calls_per_minute if self.is_complete else 0
-        if received.is_outage and not received.lacks_credentials:
-            return State("bad", "Calls to it fail", load)
-        if received.lacks_credentials and not self.states.decide(self.consumed).is_outage:
-            return State("warn", "A caller has no credentials", load)
-        if state.is_outage:
-            return State("bad", "Its own calls fail", load)
-        if state.level == "bad":
-            return State("bad", state.text, load)
-        if state.level == "warn":
-            return State("warn", "Needs attention", load)
-        return State(state.level, state.text, load) if self.is_complete else None
+        state = self.states.decide_for_system(self.dependencies, self.provided, self.consumed)
+        if self.is_complete:
+            return state
+        return State(state.level, state.text) if state.level in ("bad", "warn") else None
 
     @property
     def is_unmeasured(self) -> bool:
         return self.state == NOT_MEASURED
 
-    @cached_property
+    @property
     def common_state(self) -> State | None:
         """The state "unknown" of the box in the centre, which the other boxes and rows then don't repeat."""
         return self.state if self.state and self.state.level == "unknown" else None
-
-    @cached_property
-    def has_own_states(self) -> bool:
-        return any(row.state != self.common_state for row in self.rows)
 
     @property
     def expected_load(self) -> int:
@@ -141,16 +116,17 @@ class Neighborhood:
 
     @cached_property
     def rows(self) -> list[Row]:
-        """One for each integration, the most urgent first."""
-        by_slug = defaultdict(list)
-        for dependency in self.dependencies:
-            by_slug[dependency.agreement.slug].append(dependency)
-        rows = {slug: self._build_row(dependencies) for slug, dependencies in by_slug.items()}
-        for agreement in self.agreements:
-            # A party may have no role yet.
-            state = PLANNED if agreement.is_planned else NOT_MEASURED
-            rows.setdefault(agreement.slug, Row(agreement, [], [], agreement.criticality, state))
-        return sorted(rows.values(), key=lambda row: (row.state.rank, row.agreement.name))
+        names = {slug: system.name for slug, system in self.systems.items()}
+        return build_rows(self.agreements, self.dependencies, self.states, names)
+
+    @cached_property
+    def topics(self) -> list[str]:
+        return sorted({dependency.name for dependency in self.dependencies if dependency.kind == "topic"})
+
+    @cached_property
+    def events(self) -> list[tuple[str, str]]:
+        """The name and the type of each."""
+        return sorted({(event.name, event.event_type) for event in self.dependencies if event.event_type})
 
     def _build_side(self, pairs: Iterable[tuple[str, Dependency]]) -> Side:
         by_system = defaultdict(list)
@@ -169,51 +145,6 @@ class Neighborhood:
         boxes.sort(key=lambda box: (box.state.rank, -box.expected_load, box.system.name))
         drawn_boxes = boxes[: shortening.widen(MAX_BOXES)]
         return Side(drawn_boxes, len(boxes) - len(drawn_boxes))
-
-    def _build_row(self, dependencies: list[Dependency]) -> Row:
-        current = [dependency for dependency in dependencies if not dependency.agreement.is_planned] or dependencies
-        channels = {(dependency.kind, dependency.name): dependency for dependency in current if dependency.name}
-        criticality = max_criticality(dependency.agreement.criticality for dependency in current)
-        state = self.states.decide(current)
-        load = self.states.sum_expected_load(current)
-        return Row(
-            current[0].agreement, self._describe(dependencies), list(channels.values()), criticality, state, load
-        )
-
-    def _describe(self, dependencies: list[Dependency]) -> list[str]:
-        """Say who uses whom. If the versions differ in that, also say where."""
-        complete = [dependency for dependency in dependencies if dependency.consumer and dependency.provider]
-        places: dict[str, set[str]] = defaultdict(set)
-        stated = {(dependency.consumer, dependency.provider) for dependency in complete if dependency.is_stated}
-        for dependency in complete or dependencies:
-            if not dependency.is_stated and (dependency.consumer, dependency.provider) in stated:
-                continue
-            sentence = self._describe_flow(dependency)
-            places[sentence] |= {environment.name for environment in dependency.agreement.environments}
-        everywhere = set().union(*places.values())
-        sentences = []
-        for sentence, names in places.items():
-            if names == everywhere:
-                sentences.append(sentence)
-            elif names:
-                sentences.append(f"{sentence} in {join_words(sorted(names))}")
-            else:
-                sentences.append(f"Planned: {sentence}")
-        return sentences
-
-    def _describe_flow(self, dependency: Dependency) -> str:
-        flow = dependency.flow
-        first, verb, second = flow.consumer, "uses", flow.provider
-        if flow.kind == "undirected":
-            verb = "exchanges files with"
-        elif not dependency.is_stated:
-            verb = "may read from"
-        elif dependency.kind == "saga":
-            verb = "has a saga that needs"
-        elif dependency.is_file:
-            first, verb, second = flow.source, "sends files to", flow.target
-        sentence = f"{self.systems[first].name} {verb} {self.systems[second].name}"
-        return f"{sentence} through {self.systems[flow.through].name}" if flow.through else sentence
 
 
 def load_for_system(slug: str, filters: MapFilters) -> Neighborhood:

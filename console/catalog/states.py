@@ -1,15 +1,15 @@
 """Whether dependencies work. Only their own contracts count, in the environments that serve their version."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.catalog.dependencies import Dependency, list_dependencies
+from console.templatetags.cards import MARKS
 from registry.design.quantities.plurals import join_words
-from registry.document.icons import render_icon
 from registry.formats.exporters.landscape import Agreement
 from registry.models import Integration
 from registry.services.monitoring import outages
@@ -18,8 +18,8 @@ from registry.services.monitoring.promises.promise import Kind
 from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
 from registry.telemetry.current import Reading
 
-ICONS = {"bad": "error", "warn": "warning", "good": "done", "unknown": "dashed", "planned": "outline"}
-"""The icon of each level, the most urgent first."""
+LEVEL_MARKS = {"bad": "broken", "warn": "attention", "good": "met", "unknown": "unknown", "planned": "unset"}
+"""The mark of each level, the most urgent first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,19 +34,27 @@ class State:
 
     @property
     def rank(self) -> tuple[int, int]:
-        return list(ICONS).index(self.level), -self.calls_per_minute
+        return list(LEVEL_MARKS).index(self.level), -self.calls_per_minute
 
     @property
     def load(self) -> str:
         return f"{self.calls_per_minute:,}" if self.calls_per_minute else ""
 
+    @property
+    def shape(self) -> SafeString:
+        """The mark as SVG. It needs no word, because the text follows."""
+        name = LEVEL_MARKS[self.level]
+        attributes = 'fill="none" stroke-width="1.75" stroke-linecap="round" stroke-linejoin="round"'
+        return SafeString(f'<g class="mark is-{name}" {attributes}>{MARKS[name][1]}</g>')
+
     def render(self) -> SafeString:
-        icon = render_icon(ICONS[self.level])
-        return format_html('<span class="use-state is-{}">{}{}</span>', self.level, icon, self.text)
+        html = '<span class="use-state is-{}"><svg viewBox="0 0 18 18" aria-hidden="true">{}</svg>{}</span>'
+        return format_html(html, self.level, self.shape, self.text)
 
 
 PLANNED = State("planned", "Planned")
 NOT_MEASURED = State("unknown", "Not measured")
+PARTLY_MEASURED = State("unknown", "Partly measured")
 
 
 class States:
@@ -95,10 +103,27 @@ class States:
         if load and any(condition.kind == Kind.GRAPHQL_ERRORS for condition in conditions):
             return State("unknown", "No HTTP errors", load)
         if load:
-            return State("good", "Works" if is_complete else "Works where measured", load)
+            return State("good", "Works", load) if is_complete else replace(PARTLY_MEASURED, calls_per_minute=load)
         if punctual:
-            return State("good", "In time" if len(punctual) == len(watched) else "Works where measured")
+            return State("good", "In time") if len(punctual) == len(watched) else PARTLY_MEASURED
         return State("unknown", "No calls") if is_complete else NOT_MEASURED
+
+    def decide_for_system(
+        self, dependencies: Sequence[Dependency], provided: Sequence[Dependency], consumed: Sequence[Dependency]
+    ) -> State:
+        """The state has no error rate, because one caller's rate isn't that of all. Its load is what it receives."""
+        state = self.decide(dependencies)
+        received = self.decide(provided)
+        level, text = state.level, state.text
+        if received.is_outage and not received.lacks_credentials:
+            level, text = "bad", "Calls to it fail"
+        elif received.lacks_credentials and not self.decide(consumed).is_outage:
+            level, text = "warn", "A caller has no credentials"
+        elif state.is_outage:
+            level, text = "bad", "Its own calls fail"
+        elif level == "warn":
+            text = "Needs attention"
+        return State(level, text, received.calls_per_minute)
 
     def sum_expected_load(self, dependencies: Iterable[Dependency]) -> int:
         """Add the calls a minute that the watched versions state. Of several versions, the highest figure counts."""

@@ -70,6 +70,8 @@ def system(request: PageRequest, slug: str) -> HttpResponse:
         get_object_or_404(System, slug=slug)
     parties = IndexedParty.objects.filter(system_slug=slug).live()
     contacts = parties.exclude(contact="").order_by("contact").values_list("contact", flat=True).distinct()
+    if catalog_system and catalog_system.team:
+        contacts = contacts.exclude(contact=catalog_system.team.contact)
     around = neighborhoods.load_for_system(slug, MapFilters())
     differing = handovers.select_differing_parties().filter(system_slug=slug)
     context: dict[str, Any] = {

@@ -2,7 +2,8 @@
 // image with links.
 "use strict";
 
-const PANEL_WIDTH = 368;
+const PARTS = "[data-place], [data-line]";
+const LEGEND_HEIGHT = 56;
 // The smallest text has 12 px, and is first shown with at least 11.
 const LEGIBLE_SCALE = 0.92;
 
@@ -14,6 +15,11 @@ async function fetchText(url) {
   } catch {
     return null;
   }
+}
+
+function getPosition(element) {
+  const shape = element.querySelector(".map-box, .map-path");
+  return ["x", "y", "d"].map((name) => shape.getAttribute(name)).join();
 }
 
 function setUpMap(frame) {
@@ -34,10 +40,10 @@ function setUpMap(frame) {
     frame.scrollTop = (frame.scrollTop + y) * (scale / oldScale) - y;
   }
   function computeFitScale() {
-    const heightOnFirstScreen = window.innerHeight - frame.getBoundingClientRect().top - window.scrollY;
+    const heightOnFirstScreen = window.innerHeight - frame.getBoundingClientRect().top - window.scrollY - LEGEND_HEIGHT;
     const maxHeight = Number.parseFloat(getComputedStyle(frame).maxHeight) || Infinity;
     const height = Math.min(Math.max(heightOnFirstScreen, window.innerHeight / 2), maxHeight);
-    return Math.min((frame.clientWidth - 28) / naturalSize.width, (height - 28) / naturalSize.height, 1.5);
+    return Math.min((frame.clientWidth - 28) / naturalSize.width, (height - 28) / naturalSize.height, 1.1);
   }
   const zoomActions = {
     in: () => zoomTo(scale * 1.25),
@@ -123,7 +129,7 @@ function setUpMap(frame) {
     if (element !== selected) return;
     panel.innerHTML = html ?? "<p>This could not be loaded. Reload the page.</p>";
   }
-  async function select(element) {
+  async function select(element, { takesFocus = false } = {}) {
     selected?.classList.remove("is-selected");
     selected = element;
     if (!element) {
@@ -134,10 +140,9 @@ function setUpMap(frame) {
     await loadPanel(element);
     if (element !== selected) return;
     const [box, frameBox] = [element.getBoundingClientRect(), frame.getBoundingClientRect()];
-    const hasRoom = frame.clientWidth - map.getBoundingClientRect().width > PANEL_WIDTH;
-    panel.classList.toggle("is-left", !hasRoom && box.x + box.width / 2 > frameBox.x + frameBox.width / 2);
+    panel.classList.toggle("is-left", box.x + box.width / 2 > frameBox.x + frameBox.width / 2);
     panel.hidden = false;
-    panel.focus({ preventScroll: true });
+    if (takesFocus) panel.focus({ preventScroll: true });
   }
   function closePanel() {
     selected?.querySelector("a")?.focus({ preventScroll: true });
@@ -146,36 +151,44 @@ function setUpMap(frame) {
   map.addEventListener("click", (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    select(event.target.closest(".map-place, .map-line"));
+    select(event.target.closest(PARTS), { takesFocus: true });
+  });
+  frame.addEventListener("focusin", (event) => {
+    if (event.target.matches("a:focus-visible")) select(event.target.closest(PARTS));
   });
   panel.addEventListener("click", (event) => event.target.closest("[data-closes-panel]") && closePanel());
   frame.parentElement.addEventListener("keydown", (event) => event.key === "Escape" && closePanel());
 
   // --- live state ---
-  async function refreshLines() {
+  async function refreshStates() {
     if (document.hidden) return;
     const html = await fetchText(location.href);
     const newPage = new DOMParser().parseFromString(html ?? "", "text/html");
     const [failing, newFailing] = [document, newPage].map((page) => page.getElementById("failing"));
     if (newFailing && newFailing.textContent !== failing.textContent) failing.replaceWith(newFailing);
-    const newLines = newPage.querySelectorAll("[data-line]");
-    const newLinesByKey = new Map([...newLines].map((line) => [line.dataset.line, line]));
-    for (const line of map.querySelectorAll("[data-line]:is(.is-good, .is-warn, .is-bad, .is-unknown)")) {
-      const newLine = newLinesByKey.get(line.dataset.line);
-      for (const level of ["is-good", "is-warn", "is-bad"])
-        line.classList.toggle(level, Boolean(newLine?.classList.contains(level)));
-      line.classList.toggle("is-unknown", !line.matches(".is-good, .is-warn, .is-bad"));
-      for (const part of ["title", ".map-status"]) {
-        line.querySelector(part)?.replaceChildren(newLine?.querySelector(part)?.textContent ?? "unknown");
+    const getKey = (element) => element.dataset.place ?? element.dataset.line;
+    const newElements = new Map([...newPage.querySelectorAll(PARTS)].map((element) => [getKey(element), element]));
+    for (const element of map.querySelectorAll(PARTS)) {
+      const newElement = newElements.get(getKey(element));
+      // After a change of design, the new drawing belongs to another layout.
+      const fits = newElement && getPosition(newElement) === getPosition(element);
+      const drawing = element.querySelector("g");
+      if (fits) {
+        drawing.replaceWith(newElement.querySelector("g"));
+        if (element.dataset.line) element.querySelector("a").ariaLabel = newElement.querySelector("a").ariaLabel;
+      } else {
+        drawing.setAttribute("class", "is-unknown");
+        drawing.querySelector(".mark")?.remove();
+        drawing.querySelector(".map-status, :scope > title").replaceChildren("Reload the page");
       }
     }
     if (selected && !panel.querySelector(":focus")) loadPanel(selected);
   }
-  if (map.querySelector(".map-status")) setInterval(refreshLines, 30_000);
+  setInterval(refreshStates, 30_000);
 
   zoomTo(Math.max(computeFitScale(), LEGIBLE_SCALE), 0, 0);
   const first =
-    map.querySelector(".map-line.is-bad") ?? map.querySelector(".is-focus") ?? map.querySelector(".map-place");
+    map.querySelector(".map-place .is-bad") ?? map.querySelector(".is-focus") ?? map.querySelector(".map-place");
   const firstBox = first.getBBox();
   frame.scrollTo(
     (firstBox.x + firstBox.width / 2) * scale - frame.clientWidth / 2,

@@ -42,11 +42,11 @@ def test_user_finds_the_dependents_of_a_system(
     page.get_by_label("What depends on").fill("payment-service")
     page.get_by_role("button", name="Show", exact=True).click()
     expect(page.get_by_role("heading", name="What depends on Payment Service")).to_be_visible()
-    expect(page.get_by_role("complementary")).to_contain_text("mail-service in 2 steps, through Order Service")
+    expect(page.get_by_role("complementary")).to_contain_text("mail-service through Order Service")
     assert violations(page) == []
     picture(page, "landscape-blast-radius")
     page.locator(".map-place[data-place='order-service'] a").click()
-    expect(page.get_by_role("region", name="Selection")).to_contain_text("Orders to payments Live")
+    expect(page.get_by_role("region", name="Selection")).to_contain_text("Orders to payments Not measured")
     assert violations(page) == []
     page.get_by_role("link", name="Open the system").click()
     page.wait_for_url("**/systems/order-service/")
@@ -87,7 +87,7 @@ def test_the_map_is_zoomed_and_dragged_and_a_drag_follows_no_link(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_focused_system_highlights_its_lines(
+def test_focused_system_highlights_its_lines_and_shows_the_rest(
     live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -97,6 +97,9 @@ def test_focused_system_highlights_its_lines(
     expect(page.locator(".map-line.is-lit")).to_have_count(1)
     page.locator(".map-place[data-place='order-service'] a").focus()
     expect(page.locator(".map-line.is-lit")).to_have_count(2)
+    page.keyboard.press("Tab")
+    expect(page.locator(".map-place[data-place='payment-service'] a")).to_be_focused()
+    expect(page.get_by_role("region", name="Selection")).to_contain_text("Order Service calls Payment Service REST")
     page.locator("#filter-system").focus()
     expect(page.locator(".map.has-lit")).to_have_count(0)
 
@@ -138,12 +141,12 @@ def test_map_works_without_javascript_on_a_narrow_screen(
         expect(page.get_by_role("complementary")).to_contain_text("Order Service")
         expect(page.locator(".map-tools")).to_be_hidden()
         page.get_by_text("The map as a list").click()
-        expect(page.locator("#lines table")).to_be_visible()
+        expect(page.locator("#lines ul")).to_be_visible()
         picture(page, f"landscape-narrow-{scheme}")
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_map_opens_legibly_and_names_each_integration_once(
+def test_the_map_opens_legibly_and_has_only_names_and_states(
     live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -160,9 +163,9 @@ def test_the_map_opens_legibly_and_names_each_integration_once(
         "frame => [frame.scrollWidth - frame.clientWidth, frame.scrollHeight - frame.clientHeight]"
     )
     assert overflow == [0, 0]
-    lines = frame.locator(".map-line").all()
-    names = [" ".join(line.locator("text:not(.map-status)").all_text_contents()) for line in lines]
-    assert sorted(names) == ["", "Orders to mail", "Orders to payments"]
+    assert sorted(frame.locator("text").all_text_contents()) == sorted(
+        ["Order Service", "Payment Service", "mail-service", "orders.events", *["Not measured", "Planned"] * 2]
+    )
 
 
 @pytest.mark.django_db(transaction=True)

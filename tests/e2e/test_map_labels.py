@@ -1,40 +1,65 @@
-"""No line crosses a text of the map, and no text covers another, as the browser measures them."""
+"""Each text of the map is inside its box, and nothing touches it, as the browser measures them."""
 
 import random
+from itertools import cycle
 
 import pytest
+from django.contrib.staticfiles import finders
 from playwright.sync_api import Browser
 
-from console.catalog.landscape_map import MAX_DRAWN_LINKS
+from console.catalog.landscape_map import MAX_DRAWN_AROUND, MAX_DRAWN_LINKS
+from console.catalog.states import State
 from registry.formats.exporters import landscape
-from registry.formats.exporters.landscape import Agreement, Contract, Event, Graph, Layout, LineStatus, System, Topic
+from registry.formats.exporters.landscape import Agreement, Contract, Event, Graph, Layout, Status, System, Topic
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 LIST_COLLISIONS = """() => {
-  const texts = [...document.querySelectorAll("text")].map((text) => ({ text, box: text.getBBox() }));
-  const touch = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+  const map = document.querySelector("svg.map[role]");
+  const touch = (a, b, gap = 0) =>
+    a.x < b.x + b.width + gap && b.x < a.x + a.width + gap && a.y < b.y + b.height + gap && b.y < a.y + a.height + gap;
+  const holds = (a, b) =>
+    a.x <= b.x && a.y <= b.y && b.x + b.width <= a.x + a.width && b.y + b.height <= a.y + a.height;
+  const places = [...map.querySelectorAll("[data-place]")];
+  const boxes = new Map(places.map((place) => [place, place.querySelector("rect, path").getBBox()]));
+  const labels = [...map.querySelectorAll("text, .mark")].map((label) => {
+    const box = label.getBBox();
+    const shift = label.parentNode.transform.baseVal.consolidate()?.matrix ?? { e: 0, f: 0 };
+    return { label, box: { x: box.x + shift.e, y: box.y + shift.f, width: box.width, height: box.height } };
+  });
   const collisions = new Set();
-  for (const path of document.querySelectorAll(".map-line .topo-line")) {
-    for (let at = 0, length = path.getTotalLength(); at < length; at += 6) {
-      const { x, y } = path.getPointAtLength(at);
-      const crossed = texts.find(({ box }) => touch(box, { x, y, width: 0, height: 0 }));
-      if (crossed) collisions.add(`line through ${crossed.text.textContent}`);
-    }
+  for (const { label, box } of labels) {
+    const own = boxes.get(label.closest("[data-place]"));
+    if (!own || !holds(own, box)) collisions.add(`${label.textContent} floats`);
+    if (labels.some((other) => other.label !== label && touch(box, other.box, -1)))
+      collisions.add(`${label.textContent} touches another label`);
   }
-  for (const { text, box } of texts) {
-    const covered = texts.find((other) => other.text.parentNode !== text.parentNode && touch(box, other.box));
-    if (covered) collisions.add(`${text.textContent} on ${covered.text.textContent}`);
+  for (const [place, box] of boxes) {
+    if (!holds(map.viewBox.baseVal, box)) collisions.add(`${place.dataset.place} is cut off`);
+    if (places.some((other) => other !== place && touch(box, boxes.get(other), 12)))
+      collisions.add(`${place.dataset.place} touches another box`);
+  }
+  for (const path of map.querySelectorAll("[data-line] path:last-of-type")) {
+    for (let at = 0, length = path.getTotalLength(); at < length; at += 4) {
+      const { x, y } = path.getPointAtLength(at);
+      const crossed = labels.find(({ box }) => touch(box, { x, y, width: 0, height: 0 }));
+      if (crossed) collisions.add(`a line crosses ${crossed.label.textContent}`);
+    }
   }
   return [...collisions];
 }"""
+NAMES = ["Shop", "Warehouse management and dispatch", "WWW MMM WWW MMM", "受注管理システム", "x" * 90, "Élan 0800-4600"]
+STATES = [
+    State("good", "Works"),
+    State("warn", "A caller has no credentials"),
+    State("bad", "1,234,567 dead letters"),
+    State("unknown", "Only in Local, Staging and Acceptance"),
+]
 
 
 def build_company(integration_count: int) -> Graph:
     """Return a company in which a few systems are used by many, and every fifth integration has a topic."""
     rng = random.Random(integration_count)
-    numbers = range(max(integration_count // 2, 8))
-    team_count = max(len(numbers) // 12, 3)
-    systems = [System(f"s{n}", f"Service {n}", f"t{n % team_count}", f"Team {n % team_count}") for n in numbers]
+    systems = [System(f"s{n}", f"{NAMES[n % len(NAMES)]} {n}") for n in range(max(integration_count // 2, 8))]
     agreements = []
     for number in range(integration_count):
         consumer, provider = rng.choice(systems).slug, systems[int(len(systems) * rng.random() ** 2)].slug
@@ -43,23 +68,33 @@ def build_company(integration_count: int) -> Graph:
             contract = Contract(rng.choice(["rest", "grpc", "file"]), consumer, provider)
             agreements.append(Agreement(f"i{number}", "Calls", state, "high", contracts=(contract,)))
         else:
-            topic, event = (
-                Topic(f"events.{number}", "kafka", provider, (consumer,)),
-                Event("thing.DONE", provider, (consumer,)),
-            )
+            topic = Topic(f"events.{number}" * (number % 4 + 1), "kafka", provider, (consumer,))
+            event = Event("thing.DONE", provider, (consumer,))
             agreements.append(Agreement(f"i{number}", "Events", state, "low", topics=(topic,), events=(event,)))
     return landscape.build_graph(agreements, systems)
 
 
-@pytest.mark.parametrize("integration_count", [10, 20, MAX_DRAWN_LINKS])
-def test_labels_are_clear_of_lines_and_each_other(browser: Browser, picture, integration_count: int) -> None:
+@pytest.mark.parametrize("integration_count", [10, 20, MAX_DRAWN_LINKS, 150])
+def test_no_label_floats_or_touches_another(browser: Browser, picture, tmp_path, integration_count: int) -> None:
     company = build_company(integration_count)
+    parts = [landscape.select_around(company, key) for key in company.places]
+    drawn_parts = [part for part in parts if len(part.links) <= MAX_DRAWN_AROUND]
+    drawn_parts.sort(key=lambda part: len(part.links))
+    styles = ""
+    for name in ("tokens", "base", "cards", "landscape"):
+        stylesheet = finders.find(f"css/{name}.css")
+        styles += f'<link rel="stylesheet" href="file://{stylesheet}">'
     with browser.new_page() as page:
-        for number, graph in enumerate([company, landscape.select_around(company, "s0")]):
-            request = landscape.build_layout_request(graph)
-            layout = Layout.read(landscape.arrange(request, timeout=60))
-            statuses = {link.key: LineStatus("warn", "999 dead letters") for link in graph.links}
-            page.set_content(landscape.render_landscape_svg(graph, layout, address=lambda _: "", statuses=statuses))
+        for number, graph in enumerate([company, *drawn_parts[-3:]]):
+            layout = Layout.read(landscape.arrange(landscape.build_layout_request(graph), timeout=60))
+            statuses = {}
+            for key, state in zip(graph.places, cycle(STATES)):
+                statuses[key] = Status(state.level, state.text, state.shape)
+            svg = landscape.render_landscape_svg(graph, layout, address=lambda _: "", statuses=statuses)
+            path = tmp_path / f"{number}.html"
+            path.write_text(f'<!DOCTYPE html><meta charset="utf-8">{styles}<div>{svg}</div>')
+            page.goto(path.as_uri())
+            page.evaluate("document.fonts.ready")
             picture(page, f"map-{integration_count}-{number}")
+            assert page.locator(".map-status").count() == len(graph.places)
             assert page.evaluate(LIST_COLLISIONS) == []
-            assert len(layout.labels) >= 0.95 * request.count('"label"')

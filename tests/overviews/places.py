@@ -17,7 +17,7 @@ def read_places(person, slug, team):
     own = f"/integrations/{slug}/"
     return {
         "list": read("/integrations/", "td .badge.is-outage", "td .badge.is-warn"),
-        "map": read("/landscape/", ".map-line.is-bad", ".map-line.is-warn"),
+        "map": read("/landscape/", ".map-line .is-bad", ".map-line .is-warn"),
         "header": read(f"{own}changes/", ".outage, #current-status .is-outage", "#current-status .is-warn"),
         "overview": read(own, ".outage, .promises .is-bad", ".promises strong"),
         "problems": read("/problems/", ".outage, .problem-rows .is-broken", ".problem-rows li"),

@@ -1,10 +1,12 @@
-"""The list of integrations shows each one's protocol and direction."""
+"""Each page words a flow in the same way."""
 
 import pytest
 from bs4 import BeautifulSoup
 
+from console.review.opening import list_connections
+from registry.document.document_view import DocumentView
 from registry.services.authoring import integrations
-from tests.console.browsing import sign_in
+from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow
 ORDERS, PAYMENTS = "order-service", "payment-service"
@@ -18,7 +20,8 @@ def build_contract(protocol, **fields):
 @pytest.mark.parametrize(
     ("sections", "expected"),
     [
-        ({}, "Order Service and Payment Service"),
+        ({}, "Order Service uses Payment Service"),
+        ({"parties": PARTIES[:1]}, "Order Service"),
         ({"parties": []}, "Not stated yet"),
         (
             {"contracts": [build_contract("rest"), build_contract("grpc")]},
@@ -27,12 +30,12 @@ def build_contract(protocol, **fields):
         ({"contracts": [build_contract("rest", provider=None)]}, "Order Service calls ? REST"),
         ({"contracts": [build_contract("amqp")]}, "Payment Service sends to Order Service AMQP"),
         ({"contracts": [build_contract("other", protocol_name="<HL7>")]}, "Order Service calls Payment Service <HL7>"),
-        ({"contracts": [build_contract("file")]}, "Order Service and Payment Service Files"),
+        ({"contracts": [build_contract("file")]}, "Order Service exchanges with Payment Service Files"),
         (
             {"contracts": [build_contract("file", definition={"written_by": "provider"})]},
             "Payment Service sends to Order Service Files",
         ),
-        ({"topics": [{"name": "paid", "producer": PAYMENTS}]}, "Payment Service sends to Order Service Events"),
+        ({"topics": [{"name": "paid", "producer": PAYMENTS}]}, "Payment Service may send to Order Service Events"),
         (
             {
                 "contracts": [build_contract("rest")],
@@ -54,3 +57,31 @@ def test_a_row_says_what_flows_where(catalog, ann, sections, expected):
     integrations.create(name="One", slug="one", document={"parties": PARTIES} | sections, by=ann)
     page = BeautifulSoup(sign_in(ann).get("/integrations/").content, "lxml")
     assert " ".join(page.select("td[data-label=Parties]")[0].get_text().split()) == expected
+
+
+@pytest.mark.parametrize(
+    ("sections", "expected"),
+    [
+        ({"contracts": [build_contract("rest")]}, "Order Service calls Payment Service"),
+        ({"contracts": [build_contract("websocket")]}, "Order Service calls Payment Service"),
+        ({"contracts": [build_contract("rest", through="hub")]}, "Order Service calls Payment Service through hub"),
+        ({"contracts": [build_contract("amqp")]}, "Payment Service sends to Order Service"),
+        ({"contracts": [build_contract("file")]}, "Order Service exchanges with Payment Service"),
+        (
+            {"contracts": [build_contract("file", definition={"written_by": "consumer"})]},
+            "Order Service sends to Payment Service",
+        ),
+        (
+            {"events": [{"name": "paid", "published_by": PAYMENTS, "consumed_by": [ORDERS], "webhook": "POST /paid"}]},
+            "Payment Service sends to Order Service",
+        ),
+    ],
+)
+def test_all_pages_have_the_same_words(catalog, ann, sections, expected):
+    integration = integrations.create(name="One", slug="one", document={"parties": PARTIES} | sections, by=ann)
+    browser = sign_in(ann)
+    for path in ("/integrations/", "/integrations/one/", f"/systems/{ORDERS}/", "/teams/payments/"):
+        assert expected in text(browser.get(path)), path
+    assert expected in text(browser.get("/landscape/", {"selected": ORDERS}))
+    [connection] = list_connections(DocumentView(integration.current.record))
+    assert connection.sentence.startswith(expected)

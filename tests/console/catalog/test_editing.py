@@ -130,7 +130,7 @@ def test_system_page_lists_its_integrations(client: Client, ann: Person, approve
     page = text(client.get(reverse("system", args=["payment-service"])))
     assert "Orders to payments" in page
     assert "payments-api" in page
-    assert "Order Service uses Payment Service" in page
+    assert "Order Service calls Payment Service REST" in page
 
 
 def test_uncataloged_system_page_shows_a_notice(client: Client, ann: Person, approved: Integration) -> None:
@@ -162,17 +162,19 @@ def test_system_page_shows_both_roles_topics_events_and_tokens(
         name="ci", system=catalog.systems["order-service"], environment=catalog.environments["staging"], by=ada
     )
     page_text = text(by_ann.get(reverse("system", args=["order-service"])))
-    assert "1 valid service token" in page_text
+    assert "Valid service tokens 1" in page_text
     assert "Used by No other system" in page_text
-    assert "Depends on Payment Service Payments 120 a minute expected" in page_text
-    planned_row = "Payments to orders Order Service uses Payment Service orders.events a.B Not stated yet Planned"
+    assert "Depends on Payment Service Payments" in page_text
+    assert "REST 120 a minute expected" in page_text
+    assert "Topics and events orders.events a.B" in page_text
+    planned_row = "Payments to orders Payment Service sends to Order Service Events Planned"
     assert planned_row in page_text
     assert "checkout@example.com" in page_text
     other = text(by_ann.get(reverse("system", args=["payment-service"])))
-    assert "Used by Order Service Checkout 120 a minute expected" in other
+    assert "Used by Order Service Checkout" in other
     assert planned_row in other
     tokens.revoke(token, by=ada)
-    assert "0 valid service tokens" in text(by_ann.get(reverse("system", args=["order-service"])))
+    assert "Valid service tokens 0" in text(by_ann.get(reverse("system", args=["order-service"])))
 
 
 def test_the_list_of_systems_counts_both_sides_and_names_the_unknown(
@@ -180,9 +182,9 @@ def test_the_list_of_systems_counts_both_sides_and_names_the_unknown(
 ) -> None:
     integrations.create(name="New", slug="new-one", document={"parties": [{"system": "newsletter"}]}, by=ann)
     page_text = text(by_ann.get(reverse("systems")))
-    assert "Order Service order-service Checkout 0 1 0" in page_text
-    assert "Payment Service payment-service Payments 1 0 0" in page_text
-    assert "Named in records but not in this catalog: newsletter ." in page_text
+    assert "Order Service Checkout 0 1" in page_text
+    assert "Payment Service Payments 1 0" in page_text
+    assert "Named in records, but not in this catalog newsletter" in page_text
     assert "Payment Service" not in text(by_ann.get(reverse("systems"), {"team": "checkout"}))
 
 
@@ -190,7 +192,7 @@ def test_team_page_shows_integrations_and_waiting_reviews(
     by_ann: Client, review: Review, sign: Callable[..., None]
 ) -> None:
     page_text = text(by_ann.get(reverse("team", args=["checkout"])))
-    assert "Reviews waiting for its leads 1 Orders to payments 0.1 Submitted by Ann Archer due in 7 days" in page_text
+    assert "Reviews waiting for its leads 1 Orders to payments 0.1 Ann Archer · due in 7 days" in page_text
     assert "Depends on Payment Service Payments Planned" in page_text
     assert "Cora Cole Lead" in page_text
     assert "Order Service" in page_text

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bs4 import BeautifulSoup
 from django.core.cache import cache
 from django.test import Client
 from django.urls import reverse
@@ -57,14 +58,14 @@ def test_map_links_systems_and_topics_to_their_pages(mapped_integration: Integra
         "/topics/orders.events/",
     ):
         assert f'<a href="{address}">' in html
-    assert "not live yet: REST" in html
+    assert "Order Service calls Payment Service (REST): Planned" in html
 
 
 def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(PAGE))
     assert "The map as a list: 3 lines" in page_text
-    assert "Order Service Payment Service REST, not live yet Orders to payments" in page_text
-    assert "orders.events mail-service message, not live yet Orders to mail" in page_text
+    assert "Order Service calls Payment Service REST Orders to payments Planned" in page_text
+    assert "orders.events sends to mail-service Orders to mail Planned" in page_text
 
 
 def test_system_focus_lists_direct_and_indirect_dependents(mapped_integration: Integration, by_ann: Client) -> None:
@@ -73,14 +74,14 @@ def test_system_focus_lists_direct_and_indirect_dependents(mapped_integration: I
     assert "What depends on Payment Service" in page_text
     assert "Nothing that is live depends on it. 2 are planned." in page_text
     assert "Order Service Orders to payments (not live yet)" in page_text
-    assert "mail-service in 2 steps, through Order Service Orders to mail (not live yet)" in page_text
+    assert "mail-service through Order Service Orders to mail (not live yet)" in page_text
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
 
 
 def test_system_focus_lists_dependencies_separately(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(f"{PAGE}?system=order-service"))
     assert "Planned 1 mail-service" in page_text
-    assert "Dependencies of this system 1 Payment Service" in page_text
+    assert "It depends on 1 Payment Service" in page_text
 
 
 @pytest.mark.slow
@@ -124,7 +125,7 @@ def test_oversized_map_is_grouped_by_team(
     page = by_ann.get(PAGE)
     assert re.search("Payments 1 team depends[^P]*Payment Service Checkout Order Service", text(page))
     assert list_places(page) == []
-    assert "Checkout Payments 1 use" in text(page)
+    assert "Checkout uses Payments 1 use" in text(page)
 
 
 def test_large_team_map_shows_its_neighbours(
@@ -141,7 +142,7 @@ def test_line_with_several_integrations_links_to_the_list(
     integrations.create(name="Again", slug="again", document=EVENTS, by=ann)
     html = by_ann.get(PAGE).content.decode()
     [anchor] = set(re.findall(r'<a href="#(line-\w+)"', html[: html.index('id="lines"')])[:1])
-    assert f'<tr id="{anchor}">' in html
+    assert f'<li id="{anchor}">' in html
 
 
 @pytest.mark.slow
@@ -171,7 +172,7 @@ def test_teams_are_counted_once_a_minute(
 def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> None:
     map_view = maps.build_view(MapFilters(), "")
     first = maps.draw(map_view, {})
-    key = f"landscape:narrow-layout:{compute_digest(build_layout_request(map_view.graph).encode())}"
+    key = f"landscape:box-layout:{compute_digest(build_layout_request(map_view.graph).encode())}"
     layout = cache.get(key)
     cache.set(key, layout | {"size": [123.0, 45.0]})
     assert (first.count("<a "), 'width="131" height="53"' in maps.draw(map_view, {})) == (7, True)
@@ -222,12 +223,12 @@ def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, an
 @pytest.mark.parametrize(
     ("newest", "age_seconds", "level", "words"),
     [
-        ((630, 0, "closed"), 0, "good", "✓ 120 a minute"),
-        ((525, 15, "closed"), 0, "good", "✓ 100 a minute"),
+        ((630, 0, "closed"), 0, "good", "120 a minute Works"),
+        ((525, 15, "closed"), 0, "good", "100 a minute Works"),
         ((200, 100, "closed"), 0, "bad", "50 % failed"),
         ((200, 0, "open"), 0, "bad", "Breaker open"),
         ((0, 0, "closed"), 0, "unknown", "No calls"),
-        ((600, 0, "closed"), 400, "unknown", ""),
+        ((600, 0, "closed"), 400, "unknown", "Not measured"),
     ],
 )
 def test_line_and_panel_show_the_live_state_in_production(
@@ -236,12 +237,12 @@ def test_line_and_panel_show_the_live_state_in_production(
     now = timezone.now().replace(second=0, microsecond=0)
     monkeypatch.setattr(timezone, "now", lambda: now)
     report_minutes(newest, until=now - timedelta(seconds=age_seconds))
-    html = by_ann.get(PAGE).content.decode()
-    assert f'is-active is-{level}" data-from="order-service"' in html
-    assert f">{words}</text>" in html if words else "map-status" not in html
-    status = words if level == "bad" else "Live"
-    assert f"Orders to payments {status}" in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
-    assert by_ann.get(PAGE, {"environment": "staging"}).content.decode().lower().count("not measured") == 1
+    page = BeautifulSoup(by_ann.get(PAGE).content, "lxml")
+    assert page.select_one("[data-line] g")["class"] == [f"is-{level}"]
+    assert page.select_one("[data-place=payment-service] g")["class"] == [f"is-{level}"]
+    assert words in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
+    staging = BeautifulSoup(by_ann.get(PAGE, {"environment": "staging"}).content, "lxml")
+    assert [status.text for status in staging.select(".map-status")] == ["Not measured"] * 2
 
 
 def test_selection_that_is_not_on_the_map_is_not_found(mapped_integration: Integration, by_ann: Client) -> None:

@@ -48,7 +48,8 @@ def test_failures_in_production_are_not_those_of_a_provider_in_staging(approve_i
     report_minutes((200, 100, "closed"))
     page = text(sign_in(ann).get("/systems/order-service/"))
     assert "50 % failed bank Payments Only in Local and Staging" in page
-    assert "Order Service uses Payment Service in Production Order Service uses bank in Local and Staging" in page
+    assert "Order Service calls Payment Service REST in Production" in page
+    assert "Order Service calls bank REST in Local and Staging" in page
 
 
 @pytest.mark.slow

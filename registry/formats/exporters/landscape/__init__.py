@@ -15,6 +15,7 @@ from .graph import (
     build_graph,
 )
 from .graphviz import Layout, LayoutError, LayoutTimeout, arrange
+from .mermaid_text import write_landscape_mermaid
 from .parts import build_teams_graph, focus_on_team, select_around
-from .picture import LineStatus, build_layout_request, render_landscape_svg, write_landscape_mermaid
+from .picture import Status, build_layout_request, render_landscape_svg
 from .reach import Reach, filter_systems, find_blast_radius

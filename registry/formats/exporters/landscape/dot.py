@@ -1,8 +1,7 @@
 """The child process that runs Graphviz. Reads the graph from stdin and writes the layout to stdout.
 
 Graphviz keeps its state in global variables, cannot be interrupted, and may take long for complex graphs, but a child
-process can be killed. The graph contains no groups, because Graphviz routes lines through their titles, and sometimes
-never finished with both labels and groups.
+process can be killed. The graph contains no groups, because Graphviz routes lines through their titles.
 """
 
 import json
@@ -12,36 +11,30 @@ from typing import Any
 import pygraphviz
 
 INCH = 72.0
-LABEL_PADDING = 8
-SCREEN_WIDTH = 1_440
-FEW_LINES = 30
-"""A small map fits a screen best from top to bottom. In a larger one, that leaves no room for labels."""
+FRAME_WIDTH, FRAME_HEIGHT = 1_300, 540
+"""The room for the map on the first screen of a laptop."""
 Point = tuple[float, float]
 
 
 def _main() -> None:
-    json.dump(_arrange(json.load(sys.stdin)), sys.stdout)
+    request = json.load(sys.stdin)
+    json.dump(max(_arrange(request, "LR"), _arrange(request, "TB"), key=_compute_scale), sys.stdout)
 
 
-def _arrange(request: dict[str, Any]) -> dict[str, Any]:
-    graph = pygraphviz.AGraph(
-        directed=True, strict=False, rankdir="LR", nodesep="0.35", ranksep="0.3", splines="spline"
-    )
-    if len(request["lines"]) <= FEW_LINES:
-        graph.graph_attr.update(rankdir="TB", nodesep="0.1", ratio="compress", size=f"{SCREEN_WIDTH / INCH},1000")
+def _compute_scale(layout: dict[str, Any]) -> float:
+    width, height = layout["size"]
+    return float(min(FRAME_WIDTH / max(width, 1), FRAME_HEIGHT / max(height, 1), 1))
+
+
+def _arrange(request: dict[str, Any], direction: str) -> dict[str, Any]:
+    graph = pygraphviz.AGraph(directed=True, strict=False, rankdir=direction, nodesep="0.22", ranksep="0.65")
     for node in request["nodes"]:
         size = {"width": node["width"] / INCH, "height": node["height"] / INCH}
         graph.add_node(node["id"], shape="box", fixedsize="true", label="", **size)
     for line in request["lines"]:
-        label = {"label": _build_spacer(*(side + LABEL_PADDING for side in line["label"]))} if "label" in line else {}
-        graph.add_edge(line["start"], line["end"], key=line["id"], **label)
+        graph.add_edge(line["start"], line["end"], key=line["id"], arrowsize="0.8")
     graph.layout(prog="dot")
     return _read_layout(graph)
-
-
-def _build_spacer(width: int, height: int) -> str:
-    """Return an invisible label that reserves this much space."""
-    return f'<<TABLE BORDER="0" FIXEDSIZE="TRUE" WIDTH="{width}" HEIGHT="{height}"><TR><TD></TD></TR></TABLE>>'
 
 
 def _read_layout(graph: Any) -> dict[str, Any]:
@@ -52,15 +45,12 @@ def _read_layout(graph: Any) -> dict[str, Any]:
         return round(x, 1), round(height - y, 1)
 
     lines = {}
-    labels = {}
     for start, end, key in graph.edges(keys=True):
         attributes = graph.get_edge(start, end, key).attr
         tip, *curve = attributes["pos"].removeprefix("e,").split()
         lines[key] = [*map(parse_point, curve), parse_point(tip)]
-        if attributes.get("lp"):
-            labels[key] = parse_point(attributes["lp"])
     nodes = {str(node): parse_point(node.attr["pos"]) for node in graph.nodes()}
-    return {"size": (width, height), "nodes": nodes, "labels": labels, "lines": lines}
+    return {"size": (width, height), "nodes": nodes, "lines": lines}
 
 
 def _parse_numbers(text: str) -> list[float]:

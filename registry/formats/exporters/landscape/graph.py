@@ -5,11 +5,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
+from registry.design.flow_sentences import FlowSentence, Route, describe_flow
 from registry.design.flows import Flow, FlowKind, trace_flow, trace_message
 from registry.design.needs import Involvement
 from registry.design.record import labels
 
 LEVELS = ("low", "medium", "high", "critical")
+POSSIBLY_READ = "may read it"
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,6 +191,14 @@ class Graph:
             needs += [need for need in link.needs if need.dependent in self.places and need.needed in self.places]
         return needs
 
+    def describe_link(self, link: Link) -> FlowSentence:
+        flow = Flow(link.kind, self.places[link.start].title, self.places[link.end].title)
+        if self.places[link.start].kind == "team":
+            return FlowSentence(describe_flow(Route(flow)).text, link.words)
+        is_stated = link.protocols != (POSSIBLY_READ,)
+        protocols = [protocol for protocol in link.protocols if protocol != POSSIBLY_READ]
+        return describe_flow(Route(flow, link.observed_load or ", ".join(protocols), is_stated))
+
     def restrict_to(self, keys: set[str]) -> "Graph":
         """Return the part of the map with these places."""
         places = {key: place for key, place in self.places.items() if key in keys}
@@ -251,7 +261,7 @@ def _iter_uses(agreement: Agreement) -> Iterator[_Use]:
             yield _Use(
                 agreement,
                 trace_message(get_topic_key(topic), reader),
-                "" if topic.are_readers_stated else "may read it",
+                "" if topic.are_readers_stated else POSSIBLY_READ,
             )
     for contract in agreement.contracts:
         flow, label = contract.flow, labels.name_protocol(contract.protocol, contract.protocol_name)

@@ -7,8 +7,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .label_positions import place_labels
-
 TIMEOUT_SECONDS = 10.0
 CHILD = Path(__file__).with_name("dot.py")
 Point = tuple[float, float]
@@ -24,13 +22,10 @@ class LayoutTimeout(LayoutError):
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """The layout: the centers of boxes and labels, and lines as Bézier curves with the arrow's tip at the
-    end.
-    """
+    """The centers of boxes, and lines as Bézier curves with the arrow's tip at the end."""
 
     size: Point
     nodes: dict[str, Point]
-    labels: dict[str, Point]
     lines: dict[str, list[Point]]
 
     @classmethod
@@ -38,13 +33,12 @@ class Layout:
         """Read a result of `arrange`, which may come from the cache."""
         lines = {key: [(x, y) for x, y in curve] for key, curve in output["lines"].items()}
         nodes = {key: (x, y) for key, (x, y) in output["nodes"].items()}
-        labels = {key: (x, y) for key, (x, y) in output["labels"].items()}
         width, height = output["size"]
-        return cls((width, height), nodes, labels, lines)
+        return cls((width, height), nodes, lines)
 
 
 def arrange(request: str, *, timeout: float = TIMEOUT_SECONDS) -> dict[str, Any]:
-    """Calculate the layout for JSON with `nodes` (id, width, height) and `lines` (id, start, end, label size)."""
+    """Calculate the layout for JSON with `nodes` (id, width, height) and `lines` (id, start, end)."""
     command = [sys.executable, "-I", str(CHILD)]
     try:
         process = subprocess.run(command, input=request, capture_output=True, text=True, timeout=timeout, check=False)
@@ -53,4 +47,4 @@ def arrange(request: str, *, timeout: float = TIMEOUT_SECONDS) -> dict[str, Any]
     if process.returncode:
         raise LayoutError(f"ended with {process.returncode}: {process.stderr[-500:]}")
     output: dict[str, Any] = json.loads(process.stdout)
-    return output | {"labels": place_labels(json.loads(request), output)}
+    return output

@@ -166,7 +166,7 @@ def test_teams_are_drawn_with_how_often_they_use_each_other() -> None:
 
 def render_svg(graph: Graph, **options: Any) -> str:
     return render_landscape_svg(
-        graph, Layout.read(arrange(build_layout_request(graph))), address=lambda of: "/x/", **options
+        graph, Layout.read(arrange(build_layout_request(graph))), address=lambda of: "/x/", statuses={}, **options
     )
 
 
@@ -188,7 +188,7 @@ def test_no_two_boxes_overlap_and_none_leaves_the_picture() -> None:
     boxes = [
         tuple(float(rect.attrib[side]) for side in ("x", "y", "width", "height"))
         for group in root.iter(f"{SVG}g")
-        if "topo-node" in group.attrib.get("class", "")
+        if "data-place" in group.attrib
         for rect in group.iter(f"{SVG}rect")
     ]
     assert len(boxes) == len(graph.places)
@@ -200,7 +200,7 @@ def test_no_two_boxes_overlap_and_none_leaves_the_picture() -> None:
 def test_proposed_integration_is_drawn_differently() -> None:
     svg = render_svg(build_graph([build_call("a", "shop", "stock", state="proposed")]))
     assert "is-proposed" in svg
-    assert "not live yet: REST" in svg
+    assert "<title>shop calls stock (REST)</title>" in svg
 
 
 def test_unaffected_systems_are_dimmed() -> None:
