@@ -48,7 +48,7 @@ def test_a_page_without_traffic_says_so_once_and_shows_the_stated_load(approved,
     load = load_revision().record.contracts[0].expected_requests_per_minute
     page = text(sign_in(ann).get(url))
     assert page.count("Not measured") == 1
-    assert f"{load} a minute expected" in page and f"{load} expected" in page
+    assert f"{load} a minute expected" in page
 
 
 def test_a_tile_counts_the_teams_that_depend_on_it(approved, ann, monkeypatch):

@@ -45,8 +45,8 @@ def compare_system(browser, api, served, system):
     provides = {row.slug for row in provided}
     uses = {row.slug for row in served if row.design.consumer == system}
     page = browser.get(f"/systems/{system}/").text
-    yield "provides", read_live(page, "integrations", "/integrations/", rf"<p>\s*\w+ uses {system}"), provides
-    yield "uses", read_live(page, "integrations", "/integrations/", rf"<p>\s*{system} uses"), uses
+    yield "provides", read_live(page, "integrations", "/integrations/", rf">\s*\w+ calls {system}"), provides
+    yield "uses", read_live(page, "integrations", "/integrations/", rf">\s*{system} calls"), uses
     consumers = {row.design.consumer for row in provided}
     providers = {row.design.provider for row in served if row.design.consumer == system}
     team_page = browser.get(f"/teams/{system}-team/").text

@@ -64,7 +64,7 @@ def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
         assert "&lt;script&gt;" in page
         assert MARKUP not in page
     assert sign_in(ann).get("/landscape/").content.count(b'is-undesigned" data-from') == 2
-    assert "Calls without a design" in text(sign_in(ann).get("/landscape/", {"selected": MARKUP}))
+    assert "Without a design" in text(sign_in(ann).get("/landscape/", {"selected": MARKUP}))
 
 
 @pytest.mark.slow
