@@ -15,6 +15,7 @@ class Choice(NamedTuple):
 
 class EnvironmentMenu(NamedTuple):
     choices: list[Choice]
+    note: str = ""
 
     @property
     def label(self) -> str:

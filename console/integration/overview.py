@@ -95,7 +95,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         observations |= _describe_traffic(integration, environment)
     in_production = situation if row is integration else None
     context = subject.build_head_context(integration, by=by, tab="overview", situation=in_production) | {
-        "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, alert_states, by=by),
+        "list_outage_cards": lambda: subject.list_outage_cards(integration, readings, environment, evidence, by=by),
         "record": live_record,
         "signed_words": list_signed_words(live_record),
         "contacts": contacts,
@@ -157,7 +157,7 @@ def _find_alert_states(
     """Return the states of the environment's alerts, or None if they aren't known."""
     if environment is None or (evidence and Kind.ALERT in evidence.unread_kinds):
         return None
-    return evidence.alerts if evidence else paging.load_states(integration, environment)
+    return evidence.alerts if evidence else paging.load_states([integration], environment)[integration.pk]
 
 
 def _describe_promises(

@@ -1,6 +1,5 @@
 """The integration that a page is about, and the context for the header of its pages."""
 
-from dataclasses import replace
 from typing import Any, NamedTuple
 
 from django.db.models import Case, Exists, F, OuterRef, When
@@ -26,8 +25,9 @@ from registry.models import (
 from registry.models.accounts.people import select_display_name
 from registry.models.authoring import integration_columns
 from registry.models.monitoring.health import Health
-from registry.services.monitoring import outages, paging
-from registry.services.monitoring.alerting.states import AlertState
+from registry.services.monitoring import outages
+from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.promises.promise import Kind
 from registry.services.monitoring.promises.situation import Situation
 from registry.telemetry.current import Reading
 
@@ -124,22 +124,16 @@ def list_outage_cards(
     integration: Integration,
     readings: list[Reading],
     environment: Environment | None = None,
-    alert_states: list[AlertState] | None = None,
+    evidence: Evidence | None = None,
     *,
     by: Person,
 ) -> list[outage_cards.Card]:
-    """Return the banner's outages. `alert_states` are those of the environment, if the page has loaded them."""
+    """Return the banner's outages. `evidence` is that of the environment, if the page has loaded it."""
     callers = outages.load_callers([(integration, reading) for reading in readings if reading.is_broken])
-    cards = outage_cards.build_cards(outages.group_by_provider(callers, environment), by=by)
-    states_by_environment = {} if alert_states is None else {environment: alert_states}
-    explained_cards = []
-    for card in cards:
-        place = card.outage.environment
-        if place not in states_by_environment:
-            states_by_environment[place] = paging.load_states(integration, place)
-        doubt = paging.explain_doubt_in_outage(states_by_environment[place], card.outage)
-        explained_cards.append(replace(card, paging_doubt=doubt))
-    return explained_cards
+    known_states = {}
+    if evidence and Kind.ALERT not in evidence.unread_kinds:
+        known_states[integration.pk, evidence.environment.pk] = evidence.alerts
+    return outage_cards.build_cards(outages.group_by_provider(callers, environment), known_states, by=by)
 
 
 def redirect_to_live(integration: Integration, environment: Environment) -> HttpResponse:

@@ -56,6 +56,7 @@ class Board:
         self.environments = {environment.pk: environment for environment in environments}
         self.rows: dict[bool, list[Row]] = {True: [], False: []}
         self.broken_readings: list[tuple[Integration, Reading]] = []
+        self._owners: dict[tuple[int, int], list[Any]] = {}
         limit = widen(MAX_ROWS)
         suspects = list_suspects(team_slugs, only_own=only_own, limit=limit + 1)
         self.is_cut = {suspect.is_production: suspect.position > limit for suspect in suspects}
@@ -69,7 +70,7 @@ class Board:
                 rows[:] = [row for row in rows if row.teams.keys() & team_slugs]
 
     def _add_integrations(self, keys: list[int]) -> None:
-        owners = load_owners(keys)
+        self._owners = load_owners(keys)
         integrations = Integration.objects.filter(pk__in=keys).only("slug", "name", "state", "in_force", "criticality")
         for integration in integrations.annotate(**select_situation(ALL_ENVIRONMENTS)).order_by(
             "-criticality_rank", "name"
@@ -81,27 +82,25 @@ class Board:
                 environment = self.environments.get(problem.environment_id or 0)
                 problems_by_side[environment is None or environment.is_production].append(problem)
             for is_production, problems in problems_by_side.items():
-                self.rows[is_production].append(self._build_row(integration, problems, owners))
+                self.rows[is_production].append(self._build_row(integration, problems))
 
-    def _build_row(
-        self, integration: Integration, problems: list[Condition], owners: dict[tuple[int, int], list[Any]]
-    ) -> Row:
+    def _build_row(self, integration: Integration, problems: list[Condition]) -> Row:
         row = Row(integration.name, build_path("integration", integration.slug), problems, integration=integration)
         environment_ids = {problem.environment_id for problem in problems}
         worst_ids = {problem.environment_id for problem in problems if _is_alike(problem, row.worst)}
         for key, environment in self.environments.items():
             if key in environment_ids or (None in environment_ids and environment.is_production):
-                row.teams |= {owner.team_slug: owner.team_name for owner in owners[integration.pk, key]}
+                row.teams |= {owner.team_slug: owner.team_name for owner in self._owners[integration.pk, key]}
             if key in worst_ids:
                 row.environment_names.append(environment.name)
             if key == row.worst.environment_id:
                 row.url += f"?environment={environment.slug}"
-        row.further = self.describe_further(
+        row.further = self._describe_further(
             [problem for problem in problems if not _is_alike(problem, row.worst)], worst_ids
         )
         return row
 
-    def describe_further(self, problems: list[Condition], named_ids: set[int | None]) -> list[Link]:
+    def _describe_further(self, problems: list[Condition], named_ids: set[int | None]) -> list[Link]:
         """Name the environments of each problem, unless they are those that its row names."""
         by_title = defaultdict(list)
         for problem in problems:
@@ -123,6 +122,27 @@ class Board:
                     queue["place"], problem.step.path, [problem], {team_slug: team_name}, None, [environment.name]
                 )
                 self.rows[environment.is_production].append(row)
+
+    def list_rows_beside(self, shown_outages: list[outages.Outage], *, is_production: bool) -> list[Row]:
+        """Return the rows without the failing calls that these outages already name."""
+        named_places = set()
+        for outage in shown_outages:
+            for caller in (*outage.callers, *outage.elsewhere):
+                named_places.add((caller.integration, caller.environment.pk, caller.reading.contract))
+        rows = []
+        for row in self.rows[is_production]:
+            remaining = []
+            for problem in row.problems:
+                if (
+                    not problem.is_outage
+                    or (row.integration, problem.environment_id, problem.subject) not in named_places
+                ):
+                    remaining.append(problem)
+            if remaining == row.problems:
+                rows.append(row)
+            elif remaining and row.integration:
+                rows.append(self._build_row(row.integration, remaining))
+        return sorted(rows, key=lambda row: row.worst.level)
 
     def list_outages(self, *, is_production: bool) -> list[outages.Outage]:
         """An outage in production also names the other environments in which its provider fails."""

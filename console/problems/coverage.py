@@ -1,38 +1,48 @@
 """What the list of problems can't know, so that a short list isn't mistaken for good news."""
 
+from datetime import timedelta
 from typing import Any
 
 import redis
 from django.conf import settings
-from django.db.models import Subquery
+from django.utils import timezone
 
+from console.problems.tabs import UNTIDY_LISTS
 from registry.demo import switchboard
 from registry.demo.access_file import build_url
-from registry.models import Environment, LivePeriod, Observation, Person, RuleReading, Survey, TelemetryServer
+from registry.models import Environment, LivePeriod, Person, RuleReading, Survey, TelemetryServer
 
-MAX_COUNT = 999
+SURVEY_TAKES = timedelta(minutes=3)
 
 
-def describe(environments: list[Environment], *, by: Person) -> dict[str, Any]:
+def describe(source: str, environments: list[Environment], *, by: Person) -> dict[str, Any]:
     """`environments` come with their telemetry servers, which external people don't see."""
-    gaps = Observation.objects.current().filter(state=Observation.State.NOT_OBSERVED)
-    last_release = LivePeriod.objects.order_by("-id").values("started_at")[:1]
-    survey = Survey.objects.annotate(released_at=Subquery(last_release)).first()
-    context = {"survey": survey, "gap_count": gaps[: MAX_COUNT + 1].count(), "most": MAX_COUNT}
+    if source in UNTIDY_LISTS:
+        return _describe_survey()
     if by.is_restricted:
-        return context
+        return {}
     servers = [place.telemetry_server for place in environments if hasattr(place, "telemetry_server")]
     doubtful_servers = [server for server in servers if _is_doubtful(server)]
     demo_note = ""
     if settings.IS_DEMO:
         demo_note = _load_demo_note()
         doubtful_servers = [server for server in doubtful_servers if not _is_demo_starting(server, demo_note)]
-    return context | {
-        "servers": servers,
+    return {
         "doubtful_servers": doubtful_servers,
         "unobserved": [place for place in environments if not hasattr(place, "telemetry_server")],
         "demo_note": demo_note,
     }
+
+
+def _describe_survey() -> dict[str, Any]:
+    """The check for conflicts follows each release within a minute, so it is only named when it is overdue."""
+    survey = Survey.objects.first()
+    if survey is None:
+        return {"is_survey_overdue": True}
+    released_at = LivePeriod.objects.order_by("-id").values_list("started_at", flat=True).first()
+    if released_at is None or (survey.covers and released_at <= survey.covers):
+        return {"survey": survey}
+    return {"survey": survey, "is_survey_overdue": released_at < timezone.now() - SURVEY_TAKES}
 
 
 def _is_doubtful(server: TelemetryServer) -> bool:

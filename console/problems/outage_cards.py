@@ -1,22 +1,22 @@
 """An outage as the banner and *Problems* show it, with the possible actions and their effects (ADR 53)."""
 
-import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import timedelta
 
 from django.urls import reverse
 
 from console.forms.form_pages import Link
+from console.problems import outage_alerts
 from registry.access import permissions
 from registry.delivery.served_operations import list_served_operations
-from registry.inbox.problem_rows import name_outage
 from registry.models import Integration, Person
+from registry.services.monitoring import outage_words
 from registry.services.monitoring.outages import Caller, Outage
+from registry.support.shortening import shorten
 
-MAX_CALLERS = 3
-"""The actions of further callers are on their *Live settings*."""
-_EMAIL_ADDRESS = re.compile(r"[\w.+-]+@[\w.-]*\w")
+MAX_CALLERS = 8
+MAX_CHANGES = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,49 +24,89 @@ class Action:
     label: str
     url: str
     effect: str
-    caller: Caller
     comes_first: bool = False
 
 
 @dataclass(frozen=True, slots=True)
+class CallerRow:
+    caller: Caller
+    failures: str
+    unsent_calls: str
+    breaker: str
+    actions: list[Action]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Card:
     outage: Outage
-    actions: list[Action]
-    contact: Link | None
-    paging_doubt: str = ""
-    further: list[Link] = field(default_factory=list)
-    """The other problems of its callers."""
-
-    @property
-    def title(self) -> str:
-        return name_outage(self.outage)
+    title: str
+    start: str
+    changes: list[tuple[Link, str]]
+    """The newest first, each with what happened when."""
+    roll_back: Link | None
+    alerts: outage_alerts.OutageAlerts
+    contact_name: str
+    rows: list[CallerRow]
 
     @property
     def url(self) -> str:
         return build_url("integration", self.outage.callers[0])
+
+    @property
+    def alerts_url(self) -> str:
+        firing_ids = {alert.integration_id for alert in self.alerts.firing}
+        caller = min(self.outage.callers, key=lambda caller: caller.integration.pk not in firing_ids)
+        return build_url("integration-alerts", caller)
 
 
 def build_url(page: str, caller: Caller, **query: str) -> str:
     return reverse(page, args=[caller.integration.slug], query={"environment": caller.environment.slug, **query})
 
 
-def build_cards(outages: Iterable[Outage], *, by: Person) -> list[Card]:
+def build_cards(outages: Iterable[Outage], known_states: outage_alerts.States, *, by: Person) -> list[Card]:
     broken = [outage for outage in outages if outage.is_broken]
     may_release = any(outage.earlier_release for outage in broken) and permissions.may_release(by)
     may_override = bool(broken) and permissions.may_override(by)
     cards = []
-    for outage in broken:
-        actions: list[Action] = []
-        callers = [caller for caller in outage.callers if _follows_settings(caller)]
-        if may_release:
-            actions += _offer_roll_back(outage)
-        for caller in callers[:MAX_CALLERS]:
-            if may_override:
-                actions += _offer_overrides(caller)
-                actions += _offer_end(outage, caller)
-        actions.sort(key=lambda action: not action.comes_first)
-        cards.append(Card(outage, actions, _offer_contact(outage)))
+    for outage, alerts in zip(broken, outage_alerts.load(broken, known_states), strict=True):
+        callers = shorten(outage.callers, MAX_CALLERS, "callers")
+        card = Card(
+            outage=outage,
+            title=outage_words.name_outage(outage),
+            start=outage_words.describe_start(outage),
+            changes=_list_changes(outage),
+            roll_back=_offer_roll_back(outage) if may_release else None,
+            alerts=alerts,
+            contact_name=outage_words.name_contact(outage),
+            rows=[_build_row(outage, caller, may_override=may_override) for caller in callers],
+        )
+        cards.append(card)
     return cards
+
+
+def _list_changes(outage: Outage) -> list[tuple[Link, str]]:
+    changes = []
+    for release in shorten(outage.changes[::-1], MAX_CHANGES, "changes"):
+        query = {"environment": outage.environment.slug, "to": str(release.number)}
+        link = Link(
+            outage_words.name_change(release), reverse("releases-diff", args=[release.integration.slug], query=query)
+        )
+        changes.append((link, outage_words.describe_change(release)))
+    return changes
+
+
+def _build_row(outage: Outage, caller: Caller, *, may_override: bool) -> CallerRow:
+    actions = []
+    if may_override and _follows_settings(caller):
+        actions = [*_offer_overrides(caller), *_offer_end(outage, caller)]
+        actions.sort(key=lambda action: not action.comes_first)
+    return CallerRow(
+        caller,
+        outage_words.describe_failures(caller),
+        outage_words.describe_unsent_calls(caller),
+        outage_words.describe_breaker(caller),
+        actions,
+    )
 
 
 def _follows_settings(caller: Caller) -> bool:
@@ -75,14 +115,13 @@ def _follows_settings(caller: Caller) -> bool:
     return caller.has_sdk or caller.is_forced_open
 
 
-def _offer_roll_back(outage: Outage) -> Iterator[Action]:
+def _offer_roll_back(outage: Outage) -> Link | None:
     earlier = outage.earlier_release
     for caller in outage.callers:
         if earlier and caller.has_sdk and caller.integration.pk == earlier.integration_id:
             url = build_url("roll-back", caller, to=str(earlier.number))
-            effect = "The earlier settings apply again."
-            yield Action(f"Roll back to {earlier.revision.version}", url, effect, caller)
-            return
+            return Link(f"Roll back to {earlier.revision.version}", url)
+    return None
 
 
 def _offer_overrides(caller: Caller) -> Iterator[Action]:
@@ -92,7 +131,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     reading = caller.reading
 
     def offer(label: str, page: str, effect: str) -> Action:
-        return Action(label, build_url(page, caller, contract=reading.contract), effect, caller)
+        return Action(label, build_url(page, caller, contract=reading.contract), effect)
 
     if caller.ending_own_timeout_ms:
         yield offer("Wait longer", "wait-longer", "Can't help, because the timeout is in the service's code.")
@@ -104,9 +143,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
-        blocked = f"{reading.rejected:,} of the {reading.failed:,} failures were calls that a breaker or limit blocked."
-        effect = f"Lets calls through again. {blocked}"
-        yield offer("Close the breaker", "close-breaker", effect)
+        yield offer("Close the breaker", "close-breaker", "Lets calls through again.")
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
         label = "Keep the breaker open" if reading.open_breakers else "Open the breaker"
         yield offer(label, "open-breaker", "Every call will fail at once, without being sent.")
@@ -129,15 +166,4 @@ def _offer_end(outage: Outage, caller: Caller) -> Iterator[Action]:
         began_before = False
     may_be_cause = caller.is_forced_open or began_before or _hits_own_limit(caller)
     url = reverse("override", args=[caller.integration.slug, release.override_id], fragment="end")
-    yield Action("End override", url, effect, caller, comes_first=may_be_cause)
-
-
-def _offer_contact(outage: Outage) -> Link | None:
-    system = outage.system
-    if system.status_page_url and not outage.lacks_credentials:
-        return Link("Status page", system.status_page_url)
-    if address := _EMAIL_ADDRESS.search(outage.contact):
-        return Link("Send an e-mail", f"mailto:{address[0]}")
-    if system.team:
-        return Link("Show the team", reverse("team", args=[system.team.slug]))
-    return None
+    yield Action("End override", url, effect, comes_first=may_be_cause)

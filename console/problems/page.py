@@ -8,14 +8,14 @@ from django.urls import reverse
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
-from console.forms.form_pages import Link
-from console.problems import coverage, outage_cards, own_state, side_lists, totals
+from console.problems import coverage, outage_cards, own_state, side_lists, tabs, totals
 from console.problems.board import MAX_ROWS, Board, Row
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import (
     Environment,
     Observation,
+    Person,
 )
 from registry.support.shortening import get_omissions, shorten
 
@@ -29,68 +29,46 @@ def problems(request: PageRequest) -> HttpResponse:
         return redirect("self-check")
     environments = list(Environment.objects.select_related("telemetry_server"))
     may_manage = permissions.may_manage_catalog(by)
-    if source in side_lists.LABELS:
-        context = side_lists.build_context(request, source)
-    else:
-        context = _build_context(request, environments, may_manage=may_manage)
-    if request.htmx.target == "board":
-        return render(request, "console/problems/rows.html", context)
-    context |= {
-        "environments": environments if source in ("differences", "undesigned", "not-observed") else [],
-        "may_connect": may_manage,
-        **coverage.describe(environments, by=by),
-    }
-    return render(request, "console/problems/page.html", context)
-
-
-def _build_context(request: PageRequest, environments: list[Environment], *, may_manage: bool) -> dict[str, Any]:
     has_production = any(environment.is_production for environment in environments)
     is_production = has_production and request.GET.get("in") != "others"
     environment_ids = [environment.pk for environment in environments if environment.is_production == is_production]
-    board = Board(environments, side_lists.list_team_slugs(request))
+    has_both_sides = len(environment_ids) < len(environments)
     context = totals.load_totals(environment_ids, "production" if is_production else "others")
-    cards = outage_cards.build_cards(board.list_outages(is_production=is_production), by=get_user(request))
-    rows = [*(own_state.list_rows() if may_manage else ()), *context["shared_rows"]]
-    rows += shorten(_move_into_cards(board, board.rows[is_production], cards), MAX_ROWS, "problems")
+    context |= tabs.build_context(source, context["tab_counts"])
+    context["names_environments"] = len(environment_ids) > 1 or not is_production
+    context["may_connect"] = may_manage
+    hidden_count = ""
+    if source in side_lists.LABELS:
+        context |= side_lists.build_context(request, source)
+    elif source != tabs.TIDY:
+        board = Board(environments, side_lists.list_team_slugs(request))
+        own_rows = [*(own_state.list_rows() if may_manage else ()), *context["shared_rows"]]
+        context |= _describe_now(board, own_rows, is_production=is_production, by=by)
+        if hidden_rows := board.rows[not is_production]:
+            hidden_count = f"{len(hidden_rows)}{'+' if board.is_cut.get(not is_production) else ''}"
+    if source in ("differences", "undesigned", "not-observed") and len(environments) > 1:
+        context["environment_menu"] = tabs.build_environment_menu(request, environments)
+    elif source not in side_lists.LABELS and has_both_sides:
+        context["environment_menu"] = tabs.build_side_menu(request, hidden_count, is_production=is_production)
+    if request.htmx.target == "board":
+        return render(request, "console/problems/update.html", context)
+    context |= coverage.describe(source, environments, by=by)
+    return render(request, "console/problems/page.html", context)
+
+
+def _describe_now(board: Board, own_rows: list[Row], *, is_production: bool, by: Person) -> dict[str, Any]:
+    cards = outage_cards.build_cards(board.list_outages(is_production=is_production), {}, by=by)
+    rows = board.list_rows_beside([card.outage for card in cards], is_production=is_production)
+    rows = own_rows + shorten(rows, MAX_ROWS, "problems")
     if board.is_cut.get(is_production):
         get_omissions().nouns.add("problems")
-    return context | {
-        "is_production": is_production,
-        "names_environments": len(environment_ids) > 1 or not is_production,
-        "has_both_sides": len(environment_ids) < len(environments),
-        "hidden_count": len(board.rows[not is_production]),
-        "are_more_hidden": board.is_cut.get(not is_production),
+    return {
+        "is_now": True,
         "is_cut": board.is_cut.get(is_production),
         "cards": cards,
         "broken_rows": [row for row in rows if row.worst.is_broken],
         "rows": [row for row in rows if not row.worst.is_broken],
     }
-
-
-def _move_into_cards(board: Board, rows: list[Row], cards: list[outage_cards.Card]) -> list[Row]:
-    """Return the rows of the integrations that no outage names. The other problems of those go into its card."""
-    cards_by_integration, places_with_card = {}, set()
-    for card in reversed(cards):
-        for caller in card.outage.callers:
-            cards_by_integration[caller.integration] = card
-        for caller in (*card.outage.callers, *card.outage.elsewhere):
-            places_with_card.add((caller.integration, caller.environment.pk, caller.reading.contract))
-    remaining = []
-    for row in rows:
-        if row.integration is None or row.integration not in cards_by_integration:
-            remaining.append(row)
-            continue
-        card, untold = cards_by_integration[row.integration], []
-        for problem in row.problems:
-            if (
-                not problem.is_outage
-                or (row.integration, problem.environment_id, problem.subject) not in places_with_card
-            ):
-                untold.append(problem)
-        suffix = f" ({row.name})" if len(card.outage.callers) > 1 else ""
-        for link in board.describe_further(untold, {card.outage.environment.pk}):
-            card.further.append(Link(link.label + suffix, link.url))
-    return remaining
 
 
 @require_safe

@@ -6,7 +6,9 @@ from django.utils import timezone
 
 from console.forms.form_pages import Link
 from console.problems.board import Row
+from console.problems.tabs import TIDY
 from registry.models import sql
+from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.conditions import Level
 from registry.services.monitoring.promises.condition import Condition
 from registry.services.monitoring.promises.promise import Kind, Step
@@ -49,8 +51,11 @@ def _write_count(rows: str, columns: str = "") -> str:
 
 _STORED = "registry_storedcondition WHERE environment_id = ANY(%(environments)s)"
 _LIVE = "registry_liveperiod WHERE environment_id = ANY(%(environments)s) AND ended_at IS NULL"
+_FIRING = "registry_alert WHERE ended_at IS NULL AND greatest(seen_at, polled_at) >= %(heard_since)s"
+_DIFFERENT = f"{_OBSERVED} state IN ('different', 'silent')"
 _TOTALS = f"""
-    SELECT ARRAY[{", ".join(_write_count(rows) for *_, rows in UNTIDY)}] AS untidy,
+    SELECT {_write_count(_FIRING)} AS firing, {_write_count(_DIFFERENT)} AS different,
+        ARRAY[{", ".join(_write_count(rows) for *_, rows in UNTIDY)}] AS untidy,
         ARRAY(SELECT {_write_count(f"{_STORED} AND level = {Level.NOT_SET_UP} AND kind = asked")}
             FROM unnest(%(kinds)s::text[]) asked) AS not_set_up,
         {_write_count(_LIVE, "DISTINCT integration_id")} AS live,
@@ -64,7 +69,10 @@ def _format_count(count: int) -> str:
 
 
 def load_totals(environment_ids: list[int], side: str) -> dict[str, Any]:
-    [totals] = sql.select(_TOTALS, environments=environment_ids, kinds=list(map(str, NOT_SET_UP)), now=timezone.now())
+    now, kinds = timezone.now(), list(map(str, NOT_SET_UP))
+    [totals] = sql.select(
+        _TOTALS, environments=environment_ids, kinds=kinds, now=now, heard_since=now - REPEATED_WITHIN
+    )
     untidy, not_set_up, shared_rows = [], [], []
     for (source, label, _), count in zip(UNTIDY, totals.untidy, strict=True):
         if count:
@@ -75,8 +83,11 @@ def load_totals(environment_ids: list[int], side: str) -> dict[str, Any]:
     for title, label, path in totals.shared:
         problem = Condition(Kind.ALERT, Level.ATTENTION, "", title, "", Step(label, path), environment_id=None)
         shared_rows.append(Row("All alerts", path, [problem]))
-    is_overdue = totals.live and totals.judged_at < timezone.now() - OVERDUE_AFTER
+    is_overdue = totals.live and totals.judged_at < now - OVERDUE_AFTER
+    tab_counts = {"alerts": totals.firing, "differences": totals.different, TIDY: sum(totals.untidy)}
     return {
+        "tab_counts": {tab: _format_count(count) for tab, count in tab_counts.items() if count},
+        "judged_at": totals.judged_at,
         "untidy": untidy,
         "not_set_up": not_set_up,
         "shared_rows": shared_rows,

@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 from django import template
 from django.urls import reverse
 from django.utils import timezone
-from django.utils.html import format_html
+from django.utils.html import format_html, format_html_join, urlize
 from django.utils.safestring import SafeString
 
 from console.comparisons import verdicts
@@ -165,6 +165,13 @@ def separator(forloop: Mapping[str, int], conjunction: str = "and") -> str:
 def event_label(kind: str) -> str:
     """Return the description of an event in the audit log."""
     return event_names.LABELS.get(kind, kind)
+
+
+@register.filter
+def contact(address: str) -> SafeString:
+    """Link the e-mail addresses and URLs of a contact, and keep each of its parts on one line."""
+    parts = [(SafeString(urlize(part, nofollow=True, autoescape=True)),) for part in address.split(", ")]
+    return format_html_join(", ", '<span class="contact">{}</span>', parts)
 
 
 @register.filter

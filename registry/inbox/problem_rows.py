@@ -9,17 +9,9 @@ from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, Task, TaskKind
 from registry.models import Override, Person
+from registry.services.monitoring.outage_words import name_outage
 from registry.services.monitoring.outages import Outage
 from registry.support.page_paths import build_path
-
-
-def name_outage(outage: Outage) -> str:
-    if outage.lacks_credentials:
-        verb = "couldn't" if outage.is_recovering else "can't"
-        return f"{outage.system.name} {verb} get its credentials"
-    if outage.is_refusal:
-        return f"{outage.system.name} refuses calls"
-    return f"Calls to {outage.system.name} {'failed' if outage.is_recovering else 'fail'}"
 
 
 def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:

@@ -4,10 +4,12 @@
 const hasTypedText = (board) =>
   [...board.querySelectorAll("textarea")].some((textarea) => textarea.value !== textarea.defaultValue);
 
+const hasFocus = (board) => board.contains(document.activeElement) || document.activeElement.closest("#problems-head");
+
 document.addEventListener("htmx:beforeRequest", (event) => {
   const board = event.target;
   if (!board.matches("[data-refreshes]")) return;
-  const isUsed = board.contains(document.activeElement) || !getSelection().isCollapsed || hasTypedText(board);
-  const isUnfolded = board.querySelector("details[data-folded][open]");
+  const isUsed = hasFocus(board) || !getSelection().isCollapsed || hasTypedText(board);
+  const isUnfolded = board.querySelector("details[data-folded][open]") || document.querySelector("main .menu[open]");
   if (document.hidden || isUsed || isUnfolded) event.preventDefault();
 });

@@ -173,7 +173,8 @@ def test_only_a_silence_that_keeps_the_page_back_counts(monitoring, console, pro
     monitoring.end_silence(silence)
     time.sleep(2)
     assert console.find().state == "fails" and not monitoring.notifications
-    assert paging.explain_doubt(paging.load_states(Integration.objects.get(), production)) == "Alerts are silenced"
+    [states] = paging.load_states([Integration.objects.get()], production).values()
+    assert paging.explain_doubt(states) == "Alerts are silenced"
     monitoring.end_silence(full_silence)
     wait_for(monitoring.list_teams)
     assert console.find().state == "holds"

@@ -76,7 +76,7 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
 
     monitoring.silence(integration=SLUG)
     page = read_page()
-    assert "in Production. Silenced until" in page and "Goes to" not in page
+    assert re.search(r"in Production\.[^.]*\.? Silenced until", page) and "Goes to" not in page
     assert "End it in Alertmanager" in page
     report_breaker("closed")
     wait_for(lambda: "Firing" not in read_page())

@@ -156,7 +156,7 @@ def test_the_answers_of_a_stopped_worker_are_not_known(running):
         assert running.read_all() == state
         Judgement.objects.update(judged_at=timezone.now() - timedelta(minutes=4))
         assert word in running.read("/integrations/") and "Works" not in running.read("/systems/beta/")
-        assert "the worker hasn't checked" in running.read("/problems/")
+        assert "Not known: The worker hasn't checked" in running.read("/problems/")
 
 
 @pytest.mark.parametrize("stage", ["loading", "judging"])

@@ -196,7 +196,7 @@ def test_a_deactivated_lead_is_marked_and_reported_once(review, ada, paul, zoe):
     obstacles.check_due()
     obstacles.check(review.pk)
     assert Notice.objects.filter(kind="review.stuck", person=ada).count() == 1
-    assert "Reviews that can't finish 1" in text(sign_in(ada).get("/problems/"))
+    assert "Reviews that can't finish 1" in text(sign_in(ada).get("/problems/?source=tidy"))
     assert "Its review can't finish" in text(sign_in(ada).get("/problems/?source=reviews"))
     assert "Deactivated" in text(sign_in(ada).get("/teams/payments/"))
 
@@ -338,7 +338,7 @@ def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, be
     reviews.restart(review, by=ada, reason="To mend it.")
     is_still_stuck = is_stuck()
     assert ("A restart alone won't help" in inbox) == is_still_stuck
-    for page in ("/", "/problems/"):
+    for page in ("/", "/problems/?source=tidy"):
         assert ("can't finish" in text(browser.get(page)).lower()) == is_still_stuck
 
 

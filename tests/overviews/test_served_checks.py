@@ -7,6 +7,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
+from console.problems import coverage
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.design.rules import house
@@ -15,6 +16,7 @@ from registry.services.authoring import house_rules, rechecks, revisions, survey
 from registry.services.catalog import entries
 from tests import landscape
 from tests.console.browsing import sign_in, text
+from tests.console.marks import read_rows
 from tests.overviews.company import Company, Design, build_document
 
 FEW_RETRIES = {"each": "contracts", "require": {"policy.retry.max_retries": {"max": 3}}}
@@ -74,7 +76,7 @@ def test_a_wider_finding_is_a_hint_until_it_is_made_binding(draft, ada, ann):
 
 
 @pytest.mark.slow
-def test_rules_see_an_older_version_while_it_is_live(company, ada):
+def test_rules_see_an_older_version_while_it_is_live(monkeypatch, company, ada):
     house_rules.save("no-beta", {"each": "contracts", "require": {"provider": {"none_of": ["beta"]}}}, by=ada)
     document = build_document(Design("delta", "beta", "internal"))
     document["contracts"][0]["policy"]["rate_limit"] |= {
@@ -93,9 +95,11 @@ def test_rules_see_an_older_version_while_it_is_live(company, ada):
 
     assert check() == ({"hint"}, 2)
     company.promote("first")
-    assert "released since then" in text(sign_in(ada).get("/problems/"))
+    assert not read_rows(sign_in(ada).get("/problems/?source=tidy"), "unknown")
+    monkeypatch.setattr(coverage, "SURVEY_TAKES", timedelta())
+    assert read_rows(sign_in(ada).get("/problems/?source=tidy"), "unknown")
     assert check() == (set(), 1)
-    assert "released since then" not in text(sign_in(ada).get("/problems/"))
+    assert not read_rows(sign_in(ada).get("/problems/?source=tidy"), "unknown")
 
 
 @pytest.mark.slow

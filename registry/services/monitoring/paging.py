@@ -1,6 +1,6 @@
 """Whether an integration's alerts can wake anybody."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from django.utils import timezone
 
@@ -23,13 +23,14 @@ _WORDS = {
 }
 
 
-def load_states(integration: Integration, environment: Environment) -> list[AlertState]:
-    subject = designs.load_subjects([integration.pk]).get(integration.slug)
-    if subject is None:
-        return []
-    return check_alerts(
-        subject, environment, load_evidence([integration.pk], environment)[integration.pk], timezone.now()
-    )
+def load_states(integrations: Collection[Integration], environment: Environment) -> dict[int, list[AlertState]]:
+    keys = [integration.pk for integration in integrations]
+    subjects, evidence = designs.load_subjects(keys), load_evidence(keys, environment)
+    states: dict[int, list[AlertState]] = {key: [] for key in keys}
+    for integration in integrations:
+        if subject := subjects.get(integration.slug):
+            states[integration.pk] = check_alerts(subject, environment, evidence[integration.pk], timezone.now())
+    return states
 
 
 def explain_doubt(states: Iterable[AlertState]) -> str:
@@ -50,14 +51,9 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
     return "" if has_input else "Alerts have no input"
 
 
-def explain_doubt_in_outage(states: Iterable[AlertState], outage: Outage) -> str:
-    """Like `explain_doubt`, for the alerts that this outage could fire. Custom alerts may be about calls too."""
-    names = (CUSTOM.alert, *_list_possible_alerts(outage))
-    return explain_doubt(state for state in states if state.alert.name in names)
-
-
-def _list_possible_alerts(outage: Outage) -> tuple[str, ...]:
+def list_possible_alerts(outage: Outage) -> tuple[str, ...]:
+    """Return the names of the alerts that this outage could fire. Custom alerts may be about calls too."""
     if outage.is_refusal:
-        return (REFUSED_CALLS.alert,)
+        return CUSTOM.alert, REFUSED_CALLS.alert
     # A call that isn't sent opens no breaker.
-    return ERROR_ALERTS if outage.lacks_credentials else FAILING_CALL_ALERTS
+    return CUSTOM.alert, *(ERROR_ALERTS if outage.lacks_credentials else FAILING_CALL_ALERTS)

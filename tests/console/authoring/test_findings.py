@@ -14,6 +14,7 @@ from registry.services.authoring import integrations, lifecycle, surveys
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import markup, text
+from tests.console.marks import read_rows
 
 pytestmark = pytest.mark.slow
 
@@ -64,8 +65,9 @@ def test_findings_are_narrowed_by_rule_and_severity(by_ann: Client, pair: Integr
 
 
 def test_findings_page_has_empty_states_before_and_after_first_survey(by_ann: Client, integration: Integration) -> None:
-    assert "Not checked yet" in text(by_ann.get(FINDINGS))
+    assert read_rows(by_ann.get(FINDINGS), "unknown")
     surveys.run()
+    assert not read_rows(by_ann.get(FINDINGS), "unknown")
     assert "Design conflicts: none are known. " in text(by_ann.get(FINDINGS))
 
 

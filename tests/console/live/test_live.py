@@ -102,7 +102,7 @@ def test_a_contract_without_a_breaker_shows_none(send_report, approved, ann, sig
 def test_htmx_request_returns_only_the_board(approved: Integration, ann: Person) -> None:
     for address in (LIVE, "/problems/"):
         part = sign_in(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()
-        assert re.match(r'\s*<div[^>]*\sid="board"', part)
+        assert re.search(r'<div[^>]*\sid="board"', part)
         assert "<main" not in part
 
 

@@ -24,7 +24,7 @@ def chains(approved, ann):
 def test_chains_that_end_at_one_provider_are_one_row(chains, mallory):
     browser = sign_in(mallory)
     page = browser.get("/problems/?source=conflicts")
-    assert "Conflicts between designs 3" in text(browser.get("/problems/"))
+    assert "Conflicts between designs 3" in text(browser.get("/problems/?source=tidy"))
     assert f"{BANK} Show {PAYMENTS}" in text(page)
     findings = text(browser.get(page.context["rows"][0].url))
     assert "a → ledger → bank" in findings and "b → ledger → bank" in findings

@@ -1,5 +1,6 @@
 """What an outage says about its actions is judged by the calls that the test's own service made."""
 
+import re
 from collections import Counter
 from datetime import timedelta
 
@@ -12,6 +13,7 @@ from registry.services.live.instances import Breaker, Counters
 from registry.services.monitoring import paging, sampling
 from tests import landscape
 from tests.console.browsing import sign_in, text
+from tests.console.marks import read, read_figures, select
 from tests.reporting import SLUG, send_report
 from tests.telemetry import Calls, list_entries, observe
 
@@ -51,7 +53,7 @@ def service(approved, monkeypatch):
 
 def list_actions(person):
     [card] = sign_in(person).get("/problems/").context["cards"]
-    return [action.label for action in card.actions]
+    return [action.label for action in card.rows[0].actions]
 
 
 @pytest.mark.parametrize(("minutes", "reports"), [(2, 1), (2.5, 2)])
@@ -95,9 +97,8 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
 def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     service.run(minutes, "open", bad=20, rejected=220)
     browser = sign_in(oncall)
-    assert (
-        f"{220 * minutes:.0f} of the {240 * minutes:.0f} failures were calls that a breaker or limit blocked"
-        in text(browser.get(OVERVIEW))
+    assert re.search(
+        f"{240 * minutes:.0f} failures since .* UTC: {220 * minutes:.0f} blocked", text(browser.get(OVERVIEW))
     )
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     before = f"In the minute to {service.now:%H:%M}:00: 100 % of 240 calls failed."
@@ -109,8 +110,8 @@ def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     assert "Retry handler no retries" in overview
     assert list_actions(oncall) == ["Open the breaker", "End override"]
     service.run(2, good=240)
-    live_page = text(browser.get(LIVE))
-    assert "fail in Production" not in live_page and before in live_page
+    live_page = browser.get(LIVE)
+    assert not select(live_page, ".outage") and before in text(live_page)
 
 
 @pytest.mark.parametrize(
@@ -128,11 +129,11 @@ def test_ending_the_override_that_causes_failures_comes_first(service, approved,
     assert list_actions(oncall)[0] == "End override"
 
 
-@pytest.mark.parametrize(("fast_minutes", "p99_range"), [(3, "500 ms to 1 s"), (7, "25 to 50 ms")])
-def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99_range):
+@pytest.mark.parametrize(("fast_minutes", "p99"), [(3, "≤ 1 s"), (7, "≤ 50 ms")])
+def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99):
     service.run(1, good=240, slow=240)
     service.run(fast_minutes, good=240)
-    assert f"Latency p99 {p99_range}" in text(sign_in(oncall).get(OVERVIEW))
+    assert read_figures(sign_in(oncall).get(OVERVIEW))["latency"].value == p99
 
 
 class TestPaging:
@@ -145,15 +146,17 @@ class TestPaging:
     @pytest.mark.parametrize(
         ("channel", "words"), [("slack", "Nobody is paged"), ("pagerduty", "Paging is not confirmed")]
     )
-    def test_banner_and_diagram_say_if_nobody_is_paged(self, service, oncall, words):
+    def test_the_card_says_if_nobody_is_paged(self, service, oncall, words):
         service.run(1, bad=240)
-        assert text(sign_in(oncall).get(OVERVIEW)).count(words) == 2
+        for url in (OVERVIEW, LIVE, "/problems/"):
+            assert read(sign_in(oncall).get(url), ".outage-paging") == [words]
+        assert "Pager" not in read(sign_in(oncall).get(OVERVIEW), "#topology")[0]
 
     @pytest.mark.parametrize("channel", ["slack"])
     def test_the_banner_uses_the_alert_states_of_the_overview(self, service, oncall, monkeypatch):
         service.run(1, bad=240)
         monkeypatch.delattr(paging, "load_states")
-        assert text(sign_in(oncall).get(OVERVIEW)).count("Nobody is paged") == 2
+        assert read(sign_in(oncall).get(OVERVIEW), ".outage-paging") == ["Nobody is paged"]
 
 
 def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
@@ -166,9 +169,8 @@ def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
 def test_telemetry_adds_the_status_that_an_sdk_does_not_report(service, oncall):
     service.run(2, good=100, bad=100)
     observe(Calls(failure_share=0.5))
-    assert "The service returned status 500. Order Service : 50 of the latest 100" in text(
-        sign_in(oncall).get(OVERVIEW)
-    )
+    [card] = read(sign_in(oncall).get(OVERVIEW), ".outage")
+    assert "The service returned status 500." in card and "50 of the latest 100" in card
 
 
 def test_calls_to_the_registry_need_no_design(approved, settings):

@@ -72,11 +72,10 @@ def test_an_outage_names_each_release_since_the_last_one_before_it(story, approv
     response = sign_in(zoe).get("/problems/")
 
     for release in history:
-        named = f"{release.revision.version} , {release.get_kind_display().lower()} at {release.released_at:%H:%M}"
+        named = f"{release.revision.version} {release.get_kind_display().lower()} at {release.released_at:%H:%M}"
         assert named in text(response)
-    [card] = response.context["cards"]
     is_new_version_live = history[-1].revision != first.revision
-    assert ("Roll back to 1.0" in [action.label for action in card.actions]) == is_new_version_live
+    assert ("Roll back to 1.0" in text(response)) == is_new_version_live
 
 
 def test_a_version_that_no_failing_call_has_used_is_not_offered_for_rollback(story, approved, ann, zoe, sign):
@@ -106,5 +105,5 @@ def test_only_running_instances_are_said_to_work(story, oncall, others_have_ende
 
     assert ("2 other instances work" in overview) != others_have_ended
     assert ("open in 2 of 2" if others_have_ended else "open in 2 of 4") in overview
-    assert ("open in 2 of 2 instances" in text(browser.get("/problems/"))) == others_have_ended
+    assert f"Open in 2 of {2 if others_have_ended else 4} instances" in text(browser.get("/problems/"))
     assert ("Up to date , ended" in text(browser.get(f"/integrations/{SLUG}/live/"))) == others_have_ended

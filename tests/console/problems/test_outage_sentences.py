@@ -80,7 +80,7 @@ class Fleet:
     def act(self, label, **fields):
         self.now += timedelta(seconds=1)
         [card] = self.browser.get("/problems/").context["cards"]
-        [url] = [action.url for action in card.actions if action.label == label]
+        [url] = [action.url for action in card.rows[0].actions if action.label == label]
         with QueryLimit(20):
             page = self.browser.get(url)
         assert self.browser.post(url, form(page, "") | fields).status_code == 302
@@ -96,7 +96,7 @@ def fleet(approved, oncall, monkeypatch):
 def test_one_form_ends_the_outage_of_a_slow_provider(fleet):
     fleet.run(3)
     page = fleet.run(2, answer_ms=2_500)
-    assert "read timeout of 2 s. Order Service : 80 of the latest 80 calls failed" in page
+    assert "read timeout of 2 s." in page and "80 of the latest 80 calls failed" in page
     fleet.act("Wait longer", seconds="4")
     assert "read timeout of 2 s. The timeout has since been changed." in fleet.judge()
     assert "The latest calls are better." in fleet.run(3, answer_ms=2_500)
@@ -107,7 +107,8 @@ def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
     first_release = get_release()
     fleet.act("Wait longer", seconds="4")
     assert "read timeout of 2 s. The timeout has since been" in fleet.run(4, answer_ms=9_000, release=first_release)
-    assert "read timeout of 4 s. Also: An override" in fleet.run(2, answer_ms=9_000)
+    page = fleet.run(2, answer_ms=9_000)
+    assert "read timeout of 4 s." in page and "has since been" not in page and "An override replaces" in page
 
 
 def test_only_instances_that_differ_are_named(fleet):
@@ -118,9 +119,8 @@ def test_only_instances_that_differ_are_named(fleet):
 
 
 def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
-    assert "60 of the 80 failures were calls that a breaker or limit blocked" in fleet.run(
-        1, errors=(5, 5, 5, 5), rejected=15, breaker="open"
-    )
+    page = fleet.run(1, errors=(5, 5, 5, 5), rejected=15, breaker="open")
+    assert re.search("80 failures since .* UTC: 60 blocked", page)
     fleet.act("Close the breaker", reason="Most calls work")
     assert get_settings()["circuit_breaker"]["forced"] == "closed"
 
@@ -137,9 +137,9 @@ def test_the_cause_follows_the_breaker_and_the_recovery(fleet):
 def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet, approved, catalog):
     assert "Calls to Payment Service fail" in fleet.run(1, answer_ms=9_000, breaker="half_open")
     fleet.now += timedelta(minutes=6)
-    assert "No failure is reported. Unmeasured calls can fail unnoticed" in fleet.run(1, calls=0, breaker="half_open")
+    assert "No failure is reported" in fleet.run(1, calls=0, breaker="half_open")
     for url in ("/", "/integrations/", f"/integrations/{SLUG}/"):
-        assert not re.search("Breaker open|breaker is open|Service fail", text(fleet.browser.get(url)))
+        assert not re.search("Breaker open|[Oo]pen in [0-9]|Service fail", text(fleet.browser.get(url)))
     checks = release_checks.check_release(approved, approved.in_force, catalog.environments["production"])
     assert [check.name for check in checks if check.state == "failed"] == ["circuit_breakers"]
 

@@ -11,6 +11,7 @@ from registry.services.live.instances import Refusal
 from registry.services.monitoring.promises import storing
 from tests import landscape
 from tests.console.browsing import sign_in, text
+from tests.console.marks import read, read_rows, select
 from tests.console.problems.firing import create_alert
 from tests.queries import QueryLimit
 from tests.registry.services.live.live_steps import approve_next
@@ -31,9 +32,10 @@ def list_rows(person, side="production", section="rows"):
 
 
 def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
-    page = text(sign_in(mallory).get("/problems/"))
-    assert "No failure is reported. Unmeasured calls can fail unnoticed." in page
-    assert "No Prometheus is connected for" in page
+    storing.refresh()
+    browser = sign_in(mallory)
+    [link] = select(browser.get("/problems/"), "#board .empty a")
+    assert "SDKs 1" in read_rows(browser.get(f"/problems/{link['href']}"), "unset")
 
 
 @pytest.mark.slow
@@ -45,9 +47,9 @@ def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, las
     this_minute = report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 0, "closed"), last_minute)
     browser = sign_in(oncall)
     assert f"{approved.name} Order Service calls Payment Service REST {expected}" in text(browser.get("/integrations/"))
-    assert "Calls to Payment Service fail in Production" in text(browser.get(f"/integrations/{SLUG}/design/"))
-    assert f">{expected}</text>" in browser.get("/landscape/").content.decode()
-    assert f"{approved.name} {expected}" in text(browser.get("/landscape/", {"selected": "payment-service"}))
+    assert read(browser.get(f"/integrations/{SLUG}/design/"), ".outage h2") == ["Calls to Payment Service fail"]
+    assert expected in str(select(browser.get("/landscape/"), ".map-line .is-bad"))
+    assert f"{expected} Order Service calls" in text(browser.get("/landscape/", {"selected": "payment-service"}))
     assert f">{expected}</text>" in browser.get(f"/integrations/{SLUG}/").content.decode()
     (card,) = list_cards(mallory)
     assert card.outage.since.replace(second=0, microsecond=0) == this_minute and list_rows(mallory) == []
@@ -71,13 +73,13 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
     ("failed", "sentence"),
     [
         (0, "Calls are held back"),
-        (1, "1 of the latest 300 calls failed 0.25 % of 400 calls failed"),
-        (200, "200 of the latest 300 calls failed 50 % of 400 calls failed"),
+        (1, "1 of the latest 300 calls failed"),
+        (200, "200 of the latest 300 calls failed"),
     ],
 )
 def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, sentence):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (400, failed, "open"))
-    assert f"Order Service : {sentence}" in text(sign_in(oncall).get("/problems/"))
+    assert read(sign_in(oncall).get("/problems/"), ".outage-callers strong") == [sentence]
 
 
 @pytest.mark.slow
@@ -99,7 +101,7 @@ def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
 def test_an_outage_ends_when_calls_work_again(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
     assert list_cards(oncall) == [] and "The latest calls are better." in text(sign_in(oncall).get("/problems/"))
-    assert "fail in Production" not in text(sign_in(oncall).get(f"/integrations/{SLUG}/"))
+    assert not select(sign_in(oncall).get(f"/integrations/{SLUG}/"), ".outage")
 
 
 def test_a_recovery_says_which_answers_it_cannot_see(approved, oncall):
@@ -112,8 +114,8 @@ def test_a_recovery_says_which_answers_it_cannot_see(approved, oncall):
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
     report_minutes((100, 0, "open"), environment="staging")
     (card,) = list_cards(oncall, "others")
-    assert list_cards(oncall) == [] and "Other environments 1" in text(sign_in(oncall).get("/problems/"))
-    assert "fail in Staging" in text(sign_in(oncall).get(card.url))
+    assert list_cards(oncall) == [] and "1 elsewhere" in text(sign_in(oncall).get("/problems/"))
+    assert read(sign_in(oncall).get(card.url), ".outage header .end") == ["Staging"]
     assert card.title not in text(sign_in(oncall).get(f"/integrations/{SLUG}/")) + text(sign_in(oncall).get("/"))
     assert "Breaker open" not in text(sign_in(oncall).get("/integrations/")) + text(sign_in(oncall).get("/"))
 
@@ -198,25 +200,23 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
         create_alert(approved, name, hours=0)
     storing.refresh()
     page = sign_in(oncall).get("/problems/")
-    assert [link.label for link in page.context["cards"][0].further] == ["An alert fires: A consumer is falling behind"]
-    assert page.context["rows"] == []
+    [row] = page.context["broken_rows"] + page.context["rows"]
+    assert [problem.title for problem in row.problems] == ["An alert fires: A consumer is falling behind"]
     assert "The service returned status 500." in text(page)
-    assert "Order Service : 40 % of 500 calls failed" in text(page)
-    assert "starting at least" in text(page), "telemetry may have had a gap"
-    assert "Contact the team Payments" in text(page)
-    assert [(card.contact.label, card.actions) for card in page.context["cards"]] == [("Send an e-mail", [])], (
-        "no SDK would follow an override"
-    )
+    assert read(page, ".outage-callers strong") == ["40 % of 500 calls failed"]
+    assert "UTC or earlier" in text(page), "telemetry may have had a gap"
+    assert read(page, ".outage-contact") == ["Payments"] and select(page, ".outage [href^='mailto:']")
+    assert not select(page, ".outage .menu"), "no SDK would follow an override"
 
 
 @pytest.mark.slow
 def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zoe, oncall, sign):
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     report_minutes((35, 35, "closed"), timeouts=35)
-    page = text(sign_in(oncall).get("/problems/"))
-    assert f"timeout of 2 s. Changed around the start of the outage or since: {approved.name} 1.1" in page
+    page = sign_in(oncall).get("/problems/")
+    assert "timeout of 2 s." in text(page) and read(page, ".outage-change a")[0] == f"{approved.name} 1.1"
     (card,) = list_cards(zoe)
-    assert card.actions[0].label == "Roll back to 1.0" and sign_in(zoe).get(card.actions[0].url).status_code == 200
+    assert card.roll_back.label == "Roll back to 1.0" and sign_in(zoe).get(card.roll_back.url).status_code == 200
 
 
 def test_the_end_of_an_override_that_answered_an_outage_is_no_suspect(approved, oncall, catalog):
@@ -246,11 +246,12 @@ def test_a_script_that_ended_is_no_problem(approved, oncall, lifetime_s, feature
 def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, oncall):
     report_minutes((100, 100, "closed"), environment="staging")
     report_minutes((100, 50, "closed"))
-    assert len(list_cards(oncall)) == 1 and "Also in Staging" in text(sign_in(oncall).get("/problems/"))
+    assert len(list_cards(oncall)) == 1 and "also Staging" in text(sign_in(oncall).get("/problems/"))
     of_staging = text(sign_in(oncall).get(f"/integrations/{SLUG}/?environment=staging"))
-    assert "Also in Production" in of_staging and "100 % of 100 calls" in of_staging and "50 % of" not in of_staging
+    assert "also Production" in of_staging and "100 % of 100 calls" in of_staging and "50 % of" not in of_staging
     Environment.objects.update(is_production=True)
-    assert [(len(card.outage.elsewhere), card.further) for card in list_cards(oncall)] == [(1, [])]
+    assert [len(card.outage.elsewhere) for card in list_cards(oncall)] == [1]
+    assert list_rows(oncall, section="broken_rows") == []
 
 
 def test_an_alert_that_outlasts_its_outage_is_not_red(approved, oncall):

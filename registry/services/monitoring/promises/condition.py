@@ -22,6 +22,7 @@ LABELS = {
     Kind.DEAD_LETTER_QUEUE: "Dead letters",
 }
 NOT_KNOWN = "Not known"
+MARKS = {Level.BROKEN: "broken", Level.ATTENTION: "attention", Level.NOT_KNOWN: "unknown", Level.NOT_SET_UP: "unset"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +57,10 @@ class Condition:
     @property
     def state(self) -> State:
         return State.NOT_KNOWN if self.level == Level.NOT_KNOWN else State.FAILS
+
+    @property
+    def mark(self) -> str:
+        return MARKS[self.level]
 
 
 def to_condition(promise: Promise, environment_id: int) -> Condition:
