@@ -4,14 +4,16 @@ from collections.abc import Collection, Iterator
 
 from registry.models import DisruptionWatch, Environment, Integration
 from registry.models.monitoring.health import Health, select_health
-from registry.services.monitoring import outages
+from registry.services.monitoring import outage_words, outages
 from registry.services.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, Symptom
 from registry.support.page_paths import build_path
 from registry.telemetry.current import UNCOUNTED_ANSWERS, Doubt, Reading, is_failing_share
 
 
 def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom]:
-    for caller in outages.load_callers(_load_readings(keys)):
+    callers = outages.load_callers(_load_readings(keys))
+    facts_by_place = _list_outage_facts(callers)
+    for caller in callers:
         integration, environment, reading = caller.integration, caller.environment, caller.reading
         problem = f"{reading.sentence}." if reading.is_known else reading.reason
         if reading.open_breakers:
@@ -33,6 +35,8 @@ def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom
             possible_group_names=group_names,
             name=f"{integration.name}, {reading.contract}",
             problem=problem,
+            latest_problem=outage_words.describe_caller(caller) if reading.is_broken and reading.is_known else "",
+            outage_facts=facts_by_place.get((environment.pk, caller.group), ()),
             remaining_problem=remaining_problem,
             page=build_path("integration", integration.slug),
             integration=integration,
@@ -40,6 +44,15 @@ def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom
             event_subject=f"integration/{integration.slug}/{environment.slug}",
             event_data={"contract": reading.contract, "provider": caller.provider.slug},
         )
+
+
+def _list_outage_facts(callers: list[outages.Caller]) -> dict[tuple[int, str], tuple[str, ...]]:
+    """Return them by environment and group. This also gives the broken callers their latest calls."""
+    facts = {}
+    for environment in {caller.environment for caller in callers if caller.reading.is_broken}:
+        for outage in outages.group_by_provider(caller for caller in callers if caller.environment == environment):
+            facts[environment.pk, outage.group] = tuple(outage_words.list_facts(outage))
+    return facts
 
 
 def _load_readings(keys: Collection[str]) -> list[tuple[Integration, Reading]]:

@@ -21,8 +21,13 @@ def describe_failure(disruptions: Sequence[TrackedDisruption], reader: Person) -
     lines = {}
     for disruption in disruptions:
         explanations = [] if reader.is_external else disruption.explanations
-        lines[disruption] = " ".join([disruption.symptom.problem, *explanations])
-    return _build(disruptions[0].kind.failure_kind, disruptions[0].kind.title, lines, reader)
+        symptom = disruption.symptom
+        lines[disruption] = " ".join([symptom.latest_problem or symptom.problem, *explanations])
+    message = _build(disruptions[0].kind.failure_kind, disruptions[0].kind.title, lines, reader)
+    facts = max((disruption.symptom.outage_facts for disruption in disruptions), key=len)
+    if not facts or reader.is_external:
+        return message
+    return message._replace(text="\n".join([facts[0], message.text, *facts[1:]]))
 
 
 def describe_recovery(disruptions: Sequence[TrackedDisruption], reader: Person) -> Message | None:

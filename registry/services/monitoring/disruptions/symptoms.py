@@ -35,6 +35,10 @@ class Symptom:
     name: str
     problem: str
     """A sentence for everyone who may see the record. It never quotes a message or a response."""
+    latest_problem: str = ""
+    """What people are told instead of `problem`, which webhooks keep getting."""
+    outage_facts: tuple[str, ...] = ()
+    """Lines about its whole group. They aren't for external people."""
     page: str
     integration: Integration | None
     system_slugs: tuple[str, ...] = ()

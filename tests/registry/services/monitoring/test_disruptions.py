@@ -117,7 +117,7 @@ def test_the_teams_hear_of_an_outage_and_of_its_end(fleet, cora, paul, mia, ivy,
     assert sign_in(cora).get("/problems/").context["cards"]
     mails = {mail.to[0]: mail.body for mail in mailoutbox if BROKEN in mail.subject}
     assert mails.keys() - {"ann@example.com"} == {cora.email, mia.email}
-    assert "Orders to payments, payments-api: 33 % of 300 calls failed." in mails[cora.email]
+    assert "Orders to payments, payments-api: 100 of the latest 100 calls failed." in mails[cora.email]
     fleet.run(15, GOOD)
     assert list_notices(cora) == [BROKEN]
     fleet.run(1, GOOD)
@@ -330,7 +330,7 @@ def test_a_run_that_fails_is_made_up_for_once(fleet, cora, monkeypatch):
 
 def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, monkeypatch):
     monkeypatch.setattr(outages, "MAX_INTEGRATIONS", 1)
-    limit = QueryLimit(10 + 6 * len(announcing.KINDS), lookups=len(announcing.KINDS))
+    limit = QueryLimit(20 + 6 * len(announcing.KINDS), lookups=len(announcing.KINDS))
     for slugs in ((), ("refunds", "cards", "payouts")):
         for slug in slugs:
             approve(slug)
