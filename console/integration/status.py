@@ -7,15 +7,19 @@ from django.db.models import F, OuterRef
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
+from registry.design.record import DesignRecord
 from registry.document.icons import render_icon
-from registry.models import Integration, LivePeriod, Revision
+from registry.models import Environment, Integration, LivePeriod, Revision
 from registry.models.monitoring.conditions import Level
+from registry.models.monitoring.health import Health
 from registry.models.sql import ExistsForRow
+from registry.services.monitoring.promises.promise import Kind, Promise, State
 from registry.services.monitoring.promises.situation import Situation, select_situation
+from registry.telemetry.current import Reading, is_failing_share
 
 FIELDS = ("state", "in_force_id", "current_state", "health", "facts", "is_live")
 """What `decide` reads of a row."""
-Tone = Literal["outage", "warn", "note", "quiet"]
+Tone = Literal["outage", "warn", "note", "quiet", "good"]
 TONES: tuple[Tone, ...] = ("outage", "warn", "note", "quiet")
 """The most urgent first."""
 LOOKS: dict[int, tuple[Tone, str]] = {
@@ -38,6 +42,33 @@ class Status:
 
     def render(self) -> SafeString:
         return format_html('<span class="badge is-{}">{}{}</span>', self.tone, render_icon(self.icon), self.text)
+
+
+def describe_working_calls(environment: Environment) -> Status:
+    """Name an environment other than production, because an outage of production may stand right below."""
+    text = "Calls work" if environment.is_production else f"Calls work in {environment.name}"
+    return Status("good", "done", text, is_in_header=True)
+
+
+def do_calls_work(record: DesignRecord, health: Health, promises: list[Promise], situation: Situation) -> bool:
+    """Whether each contract has recent calls whose results are all counted, and no signed level is missed."""
+    if any(promise.kind == Kind.SERVICE_LEVEL and promise.state != State.HOLDS for promise in promises):
+        return False
+    if any(condition.kind == Kind.GRAPHQL_ERRORS for condition in situation.conditions):
+        return False
+    working = {reading.contract for reading in health.readings if _has_working_calls(reading)}
+    called = set()
+    for contract in record.contracts:
+        if contract.traits.is_call or not contract.traits.is_indirect:
+            called.add(contract.name)
+    return bool(called) and called <= working
+
+
+def _has_working_calls(reading: Reading) -> bool:
+    if not reading.calls or reading.doubt or reading.refused is None or reading.is_failing:
+        return False
+    # Two failures in three calls are too few for a problem, but no proof of working calls either.
+    return not is_failing_share(reading.failed + reading.refused, reading.calls)
 
 
 def annotate(integrations: Any, environment: str = "") -> Any:

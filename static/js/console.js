@@ -206,9 +206,10 @@ if (matchMedia("(max-width: 64rem)").matches)
 
 // The banner renews the parts that show the current reading, except in a hidden page and where someone works.
 document.addEventListener("htmx:beforeRequest", (event) => {
-  if (event.target.id === "banner" && document.hidden) event.preventDefault();
+  if (event.target.id === "banner" && (document.hidden || event.target.matches(":has(.menu[open])")))
+    event.preventDefault();
 });
 document.addEventListener("htmx:oobBeforeSwap", (event) => {
-  if (event.detail.target.matches("#comparison:has(details[open], :focus), #concerns:has(:focus-visible)"))
-    event.detail.shouldSwap = false;
+  const isInUse = ":is(#comparison, #answer, #promise-list):has(details[open]), #comparison:has(:focus)";
+  if (event.detail.target.matches(`${isInUse}, #concerns:has(:focus-visible)`)) event.detail.shouldSwap = false;
 });

@@ -1,5 +1,6 @@
 """Calls that a service can't send for lack of its own credentials have failed, but not at the provider."""
 
+import re
 import time
 from collections import Counter
 from datetime import timedelta
@@ -18,6 +19,7 @@ from registry.services.live import instances
 from registry.services.live.instances import Counters, IntegrationReport
 from tests import landscape, states
 from tests.console.browsing import sign_in, text
+from tests.console.marks import read, select
 from tests.reporting import SLUG
 
 CREDENTIALS = "Order Service can't get its credentials"
@@ -62,16 +64,20 @@ def list_notices(person):
     return list(Notice.objects.filter(person=person, kind__startswith="contract.").order_by("pk"))
 
 
+def is_level_missed(browser):
+    return bool(select(browser.get(f"/integrations/{SLUG}/"), "#promise-list [data-state=attention] [href$=health]"))
+
+
 def test_the_outage_names_the_credentials_and_not_the_provider(report, oncall):
     report(calls=100, failures=100, credential_failures=100)
     browser = sign_in(oncall)
     for path in PAGES:
         page = text(browser.get(path))
-        assert CREDENTIALS in page and "100 % of 100 calls failed for lack of credentials" in page
-        for untrue in (PROVIDER, "returned errors", "Stop retries", "Open the breaker", "Contact the team Payments"):
+        assert CREDENTIALS in page and re.search("100 (calls failed )?for lack of credentials", page)
+        for untrue in (PROVIDER, "returned errors", "Stop retries", "Open the breaker"):
             assert untrue not in page
-    assert "Contact the team Checkout" in text(browser.get("/problems/"))
-    assert "Not met At most 1 % errors" in text(browser.get(f"/integrations/{SLUG}/"))
+    assert read(browser.get("/problems/"), ".outage-contact") == ["Checkout"]
+    assert is_level_missed(browser)
     landscape_page = text(browser.get("/landscape/"))
     assert "No credentials" in landscape_page and PROVIDER not in landscape_page
 
@@ -82,7 +88,7 @@ def test_only_the_callers_team_hears_of_it_and_of_its_end(report, cora, paul):
         report(calls=100)
     broken, recovered = list_notices(cora)
     assert broken.title == "Broken: Credentials of Order Service in Production"
-    assert "failed for lack of credentials" in broken.text
+    assert "100 for lack of credentials" in broken.text
     assert recovered.title == "Recovered: Credentials of Order Service in Production"
     assert "Answers such as 400 and 404 don't count as errors." in recovered.text
     assert not list_notices(paul)
@@ -102,10 +108,10 @@ def test_it_is_not_merged_with_another_caller_of_the_provider(report, ann, sign,
 @pytest.mark.parametrize(
     ("counts", "title", "sentences"),
     [
-        ({"failures": 100, "credential_failures": 60}, PROVIDER, ["(60 for lack of credentials)", "returned errors"]),
-        ({"failures": 100, "credential_failures": 80, "timeouts": 20}, PROVIDER, ["(80 for lack of", "timeout"]),
-        ({"failures": 61, "credential_failures": 60}, CREDENTIALS, ["(60 for lack of credentials)"]),
-        ({"failures": 40, "credential_failures": 500}, CREDENTIALS, ["40 % of 100 calls failed for lack of"]),
+        ({"failures": 100, "credential_failures": 60}, PROVIDER, [": 60 for lack of credentials", "returned errors"]),
+        ({"failures": 100, "credential_failures": 80, "timeouts": 20}, PROVIDER, [": 80 for lack of", "timeout"]),
+        ({"failures": 61, "credential_failures": 60}, CREDENTIALS, [": 60 for lack of credentials"]),
+        ({"failures": 40, "credential_failures": 500}, CREDENTIALS, ["40 failures", ": 40 for lack of"]),
     ],
 )
 def test_a_mix_names_the_provider_only_if_the_sent_calls_fail_too(report, oncall, counts, title, sentences):
@@ -157,5 +163,5 @@ def test_the_python_sdk_reports_a_dead_token_endpoint(transactional_db, live_ser
                 client.get("/")
     assert not provider.seen
     page = text(sign_in(oncall).get(f"/integrations/{SLUG}/"))
-    assert CREDENTIALS in page and "Not met At most 1 % errors" in page
-    assert "30 of 30 calls failed for lack of credentials" in page and "The breaker is open" not in page
+    assert CREDENTIALS in page and is_level_missed(sign_in(oncall))
+    assert ": 30 for lack of credentials" in page and "Open in" not in page

@@ -27,6 +27,7 @@ from tests.alerting import versions
 from tests.alerting.servers import wait_for
 from tests.alerting.versions import SLUG, Design
 from tests.console import browsing
+from tests.console.marks import read_rows, select
 from tests.overviews.places import read_agreed
 from tests.reporting import send_report
 
@@ -189,17 +190,20 @@ def test_each_broken_part_changes_exactly_its_promises(
 
 
 @pytest.mark.slow
-def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada):
+def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada, settings):
     storing.refresh()
     _, secret = tokens.issue_personal(name="CI", person=ann, by=ann)
     answer = Client(headers={"authorization": f"Bearer {secret}"}).get(f"/api/v1/integrations/{SLUG}/promises").json()
     assert answer["version"] == signed.version and {entry["kind"] for entry in answer["items"]} == KINDS
     browser, worst = browsing.sign_in(ada), answer["items"][0]
-    for path in (f"/integrations/{SLUG}/?show=promises", f"/integrations/{SLUG}/design/"):
-        page = browsing.text(browser.get(path))
-        assert worst["sentence"] in page and worst["evidence"] in page
-        assert page.count("Prometheus is not connected") == 1
-    assert "Not set up: SDKs 1 Call counts 1 Alerts 1" in browsing.text(browser.get("/problems/"))
+    page = browsing.text(browser.get(f"/integrations/{SLUG}/design/"))
+    assert worst["sentence"] in page and worst["evidence"] in page
+    assert page.count("Prometheus is not connected") == 1
+    gaps = select(browser.get(f"/integrations/{SLUG}/"), "#promise-list [data-state=unset] a")
+    steps = {entry["next_step_url"] for entry in answer["items"] if entry["state"] == "not_set_up"}
+    assert {settings.PUBLIC_URL + gap["href"] for gap in gaps} == steps
+    counts = read_rows(browser.get("/problems/?source=tidy"), "unset")
+    assert counts[:3] == ["SDKs 1", "Call counts 1", "Alerts 1"]
     assert worst["evidence"] in browsing.text(browser.get("/problems/?source=not-set-up&kind=settings"))
     for entry in answer["items"]:
         assert browser.get(entry["next_step_url"]).status_code == 200

@@ -19,9 +19,9 @@ def read_places(person, slug, team):
         "list": read("/integrations/", "td .badge.is-outage", "td .badge.is-warn"),
         "map": read("/landscape/", ".map-line .is-bad", ".map-line .is-warn"),
         "header": read(f"{own}changes/", ".outage, #current-status .is-outage", "#current-status .is-warn"),
-        "overview": read(own, ".outage, .promises .is-bad", ".promises strong"),
-        "problems": read("/problems/", ".outage, .problem-rows .is-broken", ".problem-rows li"),
-        "team": read(f"/teams/{team}/", ".problem-rows .is-broken", ".problem-rows li"),
+        "overview": read(own, ".outage, #problems [data-state=broken]", "#problems li"),
+        "problems": read("/problems/", ".outage, .problem-rows [data-state=broken]", ".problem-rows li"),
+        "team": read(f"/teams/{team}/", ".problem-rows [data-state=broken]", ".problem-rows li"),
     }
 
 

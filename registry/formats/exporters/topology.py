@@ -56,8 +56,6 @@ class LiveState:
     """The figure to show for each contract that is broken now."""
     stopped_retries: Collection[str] = ()
     """The contracts whose retries an override has stopped."""
-    paging_doubt: str = ""
-    """A warning that alerts may reach nobody. It replaces the name of the alert system."""
 
 
 NO_LIVE_STATE = LiveState({}, {})
@@ -70,7 +68,11 @@ def render_topology_svg(
     team_names: Mapping[str, str] | None = None,
 ) -> str:
     """Return the diagram as SVG. Its colors come from the classes in diagrams.css."""
-    return _Drawing(build_flow(record, system_names, team_names), live_state).svg()
+    flow = build_flow(record, system_names, team_names)
+    if live_state is not NO_LIVE_STATE:
+        # Beside live values, a designed alert would be taken for one that arrives.
+        flow = replace(flow, alert=None)
+    return _Drawing(flow, live_state).svg()
 
 
 def write_topology_mermaid(record: DesignRecord) -> str:
@@ -190,7 +192,7 @@ class _Drawing:
                 node = replace(node, css="is-breaker is-failing", details=(f"open in {open_count:,} of {total:,}",))
             elif total:
                 node = replace(
-                    node, css="is-breaker is-healthy", details=("calls pass on", format_count(total, "instance"))
+                    node, css="is-breaker is-healthy", details=("closed in", format_count(total, "instance"))
                 )
             keys.append(self._place(f"{side} breaker", node, row))
             self.alerting.append((node.key, contract))
@@ -324,7 +326,7 @@ class _Drawing:
         if not self.flow.alert or not zones:
             return None
         left, right = zones.get("integration") or next(iter(zones.values()))
-        node = Node("alert", "is-alert", self.live_state.paging_doubt or self.flow.alert, shape="pill")
+        node = Node("alert", "is-alert", self.flow.alert, shape="pill")
         width = max(
             min(node.preferred_width, 220.0), 150.0, right - left - 2 * TRACK if "integration" in zones else 0.0
         )

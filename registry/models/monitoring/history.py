@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from itertools import chain, product
 
-from django.db.models import Count, Exists, F, FloatField, OuterRef, Q, QuerySet
+from django.db.models import Exists, F, FloatField, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
@@ -28,6 +28,7 @@ from .health_points import RETENTION_BY_STEP, HealthPoint, round_down
 
 LENGTH_BY_STEP = {60: timedelta(minutes=30), 900: timedelta(hours=6), 7_200: timedelta(days=1)}
 """How long before and after a release the calls are compared."""
+LAG_LASTS = timedelta(minutes=5)
 MEASURES = (
     "calls",
     "error_percent",
@@ -280,13 +281,11 @@ def _fill_gaps(
             values_by_time[start] |= Calls(SDK, 60, reading.calls, reading.failed, []).traffic
 
 
-def list_measured(integration: Integration, environment: Environment, period: Period) -> set[str]:
-    """Return the columns of health points that have a value in the period, without reading the points."""
-    points = HealthPoint.objects.filter(integration=integration, environment=environment)
-    points = points.filter(step_seconds=period.step_seconds, starts_at__gt=timezone.now() - period.length)
-    columns = ("calls", "latency", "month_calls", "open_breakers", "consumer_lag", "dead_letters")
-    counts = points.aggregate(**{f"{column}_count": Count(column) for column in columns})
-    return {column for column in columns if counts[f"{column}_count"]}
+def load_latest_lag(integration_id: int, environment_id: int) -> int | None:
+    """Return the messages that wait for the consumers, if they were counted in the last minutes."""
+    points = HealthPoint.objects.filter(integration=integration_id, environment=environment_id, step_seconds=60)
+    recent = points.filter(starts_at__gt=timezone.now() - LAG_LASTS, consumer_lag__isnull=False)
+    return recent.order_by("-starts_at").values_list("consumer_lag", flat=True).first()
 
 
 def _select_points(integration_id: int, step_seconds: int) -> QuerySet[HealthPoint]:

@@ -18,6 +18,7 @@ from tests.alerting.versions import SLUG, approve
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import parse
+from tests.console.marks import read_rows
 from tests.console.problems.firing import create_alert
 from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
 
@@ -187,11 +188,11 @@ def test_stuck_groups_are_named_as_broken_now_also_behind_other_failures(send, a
     create_alert(integrations.create(name="Other", slug="other", by=ann), "Minor", hours=1)
     Alert.objects.update(severity="low")
     browser = sign_in(ann)
-    broken = text(browser.get(reverse("problems"))).partition("Broken")[2].partition("To tidy up")[0]
-    [concerns] = parse(browser.get(f"/integrations/{SLUG}/").content).select("#promise-list")
+    broken = " ".join(read_rows(browser.get(reverse("problems")), "broken"))
+    on_overview = " ".join(read_rows(browser.get(f"/integrations/{SLUG}/"), "broken"))
     for words in ("Stuck for 1 minute", *groups):
         assert words in broken
-        assert words in concerns.text
+        assert words in on_overview
 
 
 def test_a_signed_dead_letter_queue_is_not_said_to_be_unsigned(send, release):

@@ -9,7 +9,7 @@ from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG
 
 PAGE = f"/integrations/{SLUG}/"
-LINK = '<a href="https://grafana.example.com/d/{}?from=1&amp;to=2" rel="noreferrer">'
+LINK = 'href="https://grafana.example.com/d/{}?from=1&amp;to=2" rel="noreferrer">Dashboard</a>'
 
 
 def build_document(name):
@@ -27,13 +27,13 @@ def test_each_environment_has_the_dashboard_of_its_version(approved, ann, sign):
     versions.approve(build_document("second"), ann, sign)
     browser = sign_in(ann)
     production_page = browser.get(PAGE)
-    assert LINK.format("first") in production_page.text and "Open Grafana" in text(production_page)
+    assert LINK.format("first") in production_page.text and "Grafana" in text(production_page)
     assert LINK.format("second") in browser.get(f"{PAGE}?environment=staging").text
 
 
 def test_a_version_without_a_dashboard_has_no_link(approved, ann, sign):
     versions.approve(landscape.build_document(monitoring={"tracing": {"tool": "Grafana"}}), ann, sign)
-    assert "Open Grafana" not in text(sign_in(ann).get(PAGE))
+    assert "Dashboard" not in text(sign_in(ann).get(PAGE))
 
 
 def test_external_people_only_get_the_link_of_their_own_integrations(approved, cora):

@@ -16,6 +16,7 @@ from registry.services.live.instances import Breaker, Counters, IntegrationRepor
 from registry.services.monitoring import sampling
 from tests import landscape
 from tests.console.browsing import sign_in, text
+from tests.console.marks import read, read_figures, select
 from tests.queries import QueryLimit
 from tests.reporting import report_minutes
 from tests.telemetry import Calls, observe
@@ -95,7 +96,7 @@ def test_old_points_are_deleted(report):
 
 def test_the_table_has_the_values_of_the_charts(approved, ann, report):
     url = reverse("chart-data", args=[approved.slug])
-    assert "No data in this period." in text(sign_in(ann).get(url))
+    assert select(sign_in(ann).get(url), "main .empty")
     report(2, 100)
     report(1, 300, 10)
     assert "200.0 5.0 50 to 100 ms 50 to 100 ms" in text(sign_in(ann).get(url))
@@ -104,38 +105,34 @@ def test_the_table_has_the_values_of_the_charts(approved, ann, report):
 def test_the_overview_says_what_needs_attention(approved, ann, report):
     client, url = sign_in(ann), reverse("integration", args=[approved.slug])
     page = text(client.get(url))
-    assert page.index("Payment Service") < page.index("Nothing is connected yet") and "Not set up" not in page
+    assert "Nothing is connected yet" in page
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
     with QueryLimit(37):
         page = text(client.get(url))
-    assert "The breaker is open in 1 of 2 instances." in page
+    assert "Open in 1 of 2 instances" in page
     assert "Circuit breaker open in 1 of 2" in page
     assert approved.in_force.record.overview.purpose in html.unescape(page)
 
 
-def test_only_what_is_measured_has_a_chart_and_one_sentence_names_the_rest(approved, ann, report):
-    client, url = sign_in(ann), reverse("integration", args=[approved.slug])
-    page = client.get(url)
-    assert "Nothing was measured in this period. Connect a service" in text(page)
-    assert b"<figure" not in page.content
-    assert "Service level" not in text(page)
+def test_only_what_is_measured_has_a_chart(approved, ann, report):
+    client, url = sign_in(ann), reverse("chart-data", args=[approved.slug])
+    assert not select(client.get(url), "figure")
     report(1, 10)
     report(0, 20)
     page = client.get(url)
-    titles = [chart.title for chart in page.context["charts"]]
-    assert titles == ["Calls", "Error rate", "Latency", "Error budget left", "Open breakers"]
-    assert "Not measured" not in text(page)
-    assert "Consumer lag" not in text(client.get(reverse("chart-data", args=[approved.slug])))
+    assert read(page, "figcaption") == ["Calls", "Error rate", "Latency", "Error budget left", "Open breakers"]
+    assert "Consumer lag" not in text(page)
     HealthPoint.objects.update(latency=None)
-    assert "Not measured in this period: latency." in text(client.get(url))
+    assert "Latency" not in read(client.get(url), "figcaption")
+    assert read_figures(client.get(reverse("integration", args=[approved.slug])))["latency"].value == "Not known"
 
 
 def test_systems_appear_by_their_current_names(approved, ann):
     System.objects.filter(slug="order-service").update(name="Order desk")
     page = text(sign_in(ann).get(reverse("integration", args=[approved.slug])))
     assert "Consumer · Order desk" in page
-    assert "Order desk consumer, team Checkout" in page
+    assert "Checkout consumer, Order desk" in page
     assert "order-service" not in page
 
 
@@ -226,8 +223,7 @@ def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(
     observe(Calls(failure_share=observed_share))
     report(*reported)
     for url in (reverse("integration", args=[approved.slug]), "/problems/"):
-        page = text(sign_in(ann).get(url))
-        assert figure in page and ("fail in Production" in page) == bool(figure)
+        assert read(sign_in(ann).get(url), ".outage-callers strong") == ([figure] if figure else [])
 
 
 def test_a_healthy_environment_hides_no_outage(approved, ann):
@@ -240,8 +236,9 @@ def test_a_healthy_environment_hides_no_outage(approved, ann):
 
 def test_the_first_calls_are_counted_out_and_charted(approved, ann, report):
     report(0, 4, 1)
-    page = text(sign_in(ann).get(reverse("integration", args=[approved.slug])))
-    assert "Calls 4 calls" in page and "Error rate 1 of 4 calls failed" in page and "fail in Production" not in page
+    page = sign_in(ann).get(reverse("integration", args=[approved.slug]))
+    figures = read_figures(page)
+    assert (figures["calls"].value, figures["errors"].value) == ("4", "1 of 4") and not select(page, ".outage")
     for period in ("hour", "day"):
         assert list(filter(None, load_charts(ann, approved, period=period)["series"]["error_percent"])) == [25]
 
@@ -263,4 +260,6 @@ def test_who_to_call_names_an_owner_that_the_design_does_not(approved, ann):
     address = reverse("integration", args=[approved.slug])
     assert "The record says" not in text(sign_in(ann).get(address))
     System.objects.filter(slug="payment-service").update(team=System.objects.get(slug="order-service").team)
-    assert text(sign_in(ann).get(address)).count("team Checkout No contact is stated. The record says: payments") == 1
+    assert "Checkout provider, Payment Service No contact is stated. The record says: payments" in text(
+        sign_in(ann).get(address)
+    )

@@ -28,8 +28,8 @@ def observed(approved):
 
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
-    assert "No Prometheus is connected for" in text(sign_in(ann).get("/problems/"))
-    assert "to connect telemetry" in text(sign_in(ann).get(f"{PAYMENTS}/observations/", follow=True))
+    assert "Not set up: No Prometheus is connected" in text(sign_in(ann).get("/problems/?source=differences"))
+    assert "Nothing to compare yet" in text(sign_in(ann).get(f"{PAYMENTS}/observations/", follow=True))
 
 
 @pytest.mark.slow

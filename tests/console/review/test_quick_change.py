@@ -297,6 +297,6 @@ def test_a_roll_back_is_shown_after_an_override_until_it_is_undone(approved, ann
     assert "1.0 is live there, although 1.1 is approved. An approver can publish 1.1 here" in text(client.get(LIVE))
     assert "although" not in text(client.get(f"{LIVE}?environment=staging"))
     overview = text(client.get(LIVE.removesuffix("live/")))
-    assert "Production is rolled back to 1.0" in overview and "1.0 (rolled back)" in overview
+    assert "Production is rolled back to 1.0" in overview and "Production · 1.0" in overview
     releases.publish(Revision.objects.get(major=1, minor=1), first.environment, by=zoe)
     assert "is rolled back" not in text(client.get(LIVE))
