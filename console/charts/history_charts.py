@@ -134,7 +134,7 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
         "marks": marks,
         "sources": series.sources,
     }
-    return render(request, "console/monitoring/chart_table.html", context)
+    return render(request, "console/monitoring/charts.html", context)
 
 
 def _get_record(integration: Integration, environment: Environment) -> DesignRecord:

@@ -13,13 +13,6 @@
   const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", timeZone: "UTC" });
   const calendar = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", timeZone: "UTC" });
 
-  // Links to a section of the document were made before it had an address of its own.
-  const documentUrl = document.querySelector("[data-document]")?.dataset.document;
-  if (documentUrl && location.hash && !location.search && !document.getElementById(location.hash.slice(1))) {
-    const isShownOnRequest = ["#observed", "#checks"].includes(location.hash);
-    location.replace((isShownOnRequest ? `?show=${location.hash.slice(1)}` : documentUrl) + location.hash);
-  }
-
   const section = document.querySelector("[data-charts]");
   if (!section) return;
   const status = section.querySelector("[data-status]");
@@ -41,12 +34,6 @@
   const getMeasures = (figure) => figure.dataset.measures.split(" ");
 
   function showValue(figure, pointedIndex) {
-    const { current, currentDetail } = figure.querySelector("figcaption").dataset;
-    if (current && pointedIndex == null) {
-      figure.querySelector("[data-value]").textContent = current;
-      figure.querySelector("[data-detail]").textContent = currentDetail;
-      return;
-    }
     const measures = getMeasures(figure);
     const index = pointedIndex ?? health.series[measures[0]].findLastIndex((value) => value !== null);
     const values = measures.map((measure) => {
@@ -278,23 +265,9 @@
     status.textContent = response.headers.has("Registry-Incomplete")
       ? "Only the newest marks are drawn. The table leads to the others."
       : "";
-    section.querySelector("[data-sources]").textContent = health.sources.length
-      ? `Data source: ${health.sources.join(", ")}`
-      : "";
     drawFigures();
   }
 
-  document.addEventListener("htmx:oobAfterSwap", () => {
-    if (health) {
-      for (const figure of figures) {
-        showValue(figure, plots.get(figure)?.cursor.idx);
-      }
-    }
-  });
-
-  // Until the curves are drawn, the page is too short to scroll to them.
-  refresh().then(() => {
-    if (location.hash === "#health") document.getElementById("health").scrollIntoView({ behavior: "instant" });
-  });
+  refresh();
   setInterval(() => document.hidden || refresh(), REFRESH_MS);
 })();
