@@ -49,6 +49,23 @@ def section(content: SafeString, heading_id: str, title: str, *, count: object =
 
 
 @register.simple_block_tag
+def setting(
+    content: SafeString, title: str, value: str = "", *, action: str = "Change", is_open: object = False
+) -> SafeString:
+    """Render a row of a card that unfolds into a form. Without content, it only states the value."""
+    label = format_html('<span><strong>{}</strong> <span class="soft">{}</span></span>', title, value)
+    if not content.strip():
+        return format_html('<div class="setting">{}</div>', label)
+    return format_html(
+        '<details class="setting"{}><summary>{} <span class="button is-small">{}</span></summary>{}</details>',
+        _render_attributes({"open": bool(is_open)}),
+        label,
+        action,
+        content,
+    )
+
+
+@register.simple_block_tag
 def table(content: SafeString, classes: str = "", *, label: str = "Table, can be scrolled sideways") -> SafeString:
     """Render a table in a frame that can be scrolled with the keyboard."""
     return format_html(
