@@ -11,6 +11,13 @@ from registry.access import permissions
 from registry.models import Compatibility
 from registry.services.set_up import compatibility
 
+PAGES = {"0.4.0": ("Compatibility with 0.4.0", "compatibility"), "0.6.0": ("Defaults of 0.6.0", "earlier-defaults")}
+
+
+def list_switches() -> list[tuple[str, str, bool]]:
+    """Return the title, the name of the page and the state of each switch that concerns this installation."""
+    return [(*PAGES[release], is_on) for release, is_on in compatibility.list_offered_switches().items()]
+
 
 @require_safe
 def show(request: PageRequest) -> HttpResponse:

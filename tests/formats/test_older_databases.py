@@ -224,3 +224,20 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 def test_every_storage_format_has_a_dump():
     assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 11)]
+
+
+LIST_SWITCHES = """
+from django.test import Client
+from registry.models import Compatibility, Person
+Compatibility.objects.update(follows_0_4=False, follows_0_6=False)
+client = Client()
+client.force_login(Person.objects.get(username="ann"))
+page = client.get("/organisation/").text
+print("offered:", [name for name in ("compatibility", "earlier-defaults") if f"/organisation/{name}/" in page])
+"""
+
+
+@pytest.mark.parametrize("restored", [FORMATS[3], FORMATS[9]], ids=["format 4", "format 10"], indirect=True)
+def test_an_installation_that_ran_an_old_release_keeps_its_switches_when_they_are_off(restored):
+    """Each later dump is that of format 4 after its upgrades."""
+    assert "offered: ['compatibility', 'earlier-defaults']" in manage(restored, "shell", "-c", LIST_SWITCHES)

@@ -1,10 +1,28 @@
 """The switches between the behaviour of earlier releases and that of this one."""
 
 from django.db import transaction
+from django.db.migrations.recorder import MigrationRecorder
+from django.db.models import Subquery
 
 from registry.access import permissions
-from registry.models import Compatibility, Person
+from registry.models import Compatibility, Event, Person
 from registry.services.audit import events
+
+NEXT_MIGRATIONS = {"0.4.0": "0091_earlier_round_of_visit", "0.6.0": "0117_pinned_tokens"}
+"""The first migration that each of these releases didn't have."""
+
+
+def list_offered_switches() -> dict[str, bool]:
+    """Return whether each switch is on, by release. One that is off is left out if the installation is younger."""
+    switches = Compatibility.objects.first() or Compatibility()
+    first_use = Subquery(Event.objects.order_by("pk").values("at")[:1])
+    upgrades = MigrationRecorder.Migration.objects.filter(app="registry", applied__gt=first_use)
+    later_migrations = set(upgrades.filter(name__in=NEXT_MIGRATIONS.values()).values_list("name", flat=True))
+    offered = {}
+    for release, is_on in (("0.4.0", switches.follows_0_4), ("0.6.0", switches.follows_0_6)):
+        if is_on or NEXT_MIGRATIONS[release] in later_migrations:
+            offered[release] = is_on
+    return offered
 
 
 @transaction.atomic

@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from django.utils import timezone
 
 from registry.delivery.document import compile_settings
 from registry.design.diff.examples import has_only_gained_fields
@@ -11,6 +12,8 @@ from registry.formats import dialects
 from registry.formats.dialects.p_retry import P_RETRY
 from registry.models import Compatibility, Event
 from registry.services.set_up import compatibility
+from tests import database
+from tests.console.browsing import sign_in
 from tests.released.behaviour.scripts.records import BASE, INPUTS, build_variant
 from tests.released.behaviour.scripts.session import Session
 
@@ -107,3 +110,34 @@ def test_only_an_administrator_switches_the_defaults_of_0_6(client, ada, ann):
     assert "These defaults are off." in client.post(f"{page}off/", follow=True).text
     events = Event.objects.filter(kind="organisation.compatibility_changed").order_by("pk")
     assert [json.loads(event.data)["after"] for event in events] == [{"follows_0_6": True}, {"follows_0_6": False}]
+
+
+def list_offered_pages(person):
+    browser = sign_in(person)
+    settings_page = browser.get("/organisation/").text
+    palette = browser.get("/search/", {"q": "older"}, headers={"HX-Request": "true", "HX-Target": "jump-found"}).text
+    pages = [name for name in ("compatibility", "earlier-defaults") if f"/organisation/{name}/" in settings_page]
+    assert pages == [name for name in ("compatibility", "earlier-defaults") if f"/organisation/{name}/" in palette]
+    return pages
+
+
+@pytest.mark.parametrize(
+    ("first_later_migration", "expected"),
+    [("0091", ["compatibility", "earlier-defaults"]), ("0105", ["earlier-defaults"]), ("0127", []), ("9999", [])],
+)
+def test_switches_are_offered_to_installations_that_ran_their_release(approved, ada, first_later_migration, expected):
+    with database.as_owner() as cursor:
+        cursor.execute(
+            "UPDATE django_migrations SET applied = %s WHERE name >= %s", [timezone.now(), first_later_migration]
+        )
+    assert list_offered_pages(ada) == expected
+
+
+def test_a_new_installation_shows_a_switch_only_while_it_is_on(approved, ada):
+    browser = sign_in(ada)
+    assert browser.get("/organisation/earlier-defaults/").status_code == 200
+    browser.post("/organisation/earlier-defaults/on/")
+    assert list_offered_pages(ada) == ["earlier-defaults"]
+    browser.post("/organisation/earlier-defaults/off/")
+    browser.post("/organisation/compatibility/on/")
+    assert list_offered_pages(ada) == ["compatibility"]
