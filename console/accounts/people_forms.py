@@ -44,7 +44,7 @@ class AccessForm(forms.Form):
         teams = list(select_unmerged_teams().values_list("slug", "name")[: MAX_CHECKBOXES + 1])
         for name, label in (("teams", "Member of"), ("leads", "Lead of")):
             if len(teams) > MAX_CHECKBOXES:
-                self.fields[name] = TeamNamesField(label=label, required=False, help_text="Slugs, with commas.")
+                self.fields[name] = TeamNamesField(label=label, required=False, help_text="Short names, with commas.")
             elif teams:
                 self.fields[name] = _build_checkboxes(label, teams)
         self.fields["is_external"] = forms.BooleanField(

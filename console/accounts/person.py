@@ -19,6 +19,7 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Event, Membership, Person, Review, filter_acting
+from registry.services import signers
 from registry.services.accounts import holdings, people
 from registry.services.audit import person_history
 from registry.services.operations import delivery_problems
@@ -77,12 +78,28 @@ def _build_context(person: Person, by: Person) -> dict[str, Any]:
         "is_auditor": not permissions.may_change(person),
         "rights": load_groups(holdings.RIGHTS),
         "possessions": load_groups(holdings.POSSESSIONS),
+        "reviews": _list_waiting_reviews(person),
         "work": load_groups(holdings.WORK),
         "changes": [(event, person_history.list_changes(event)) for event in changes[:RECENT_CHANGES]],
     }
     if may_manage:
         context |= _describe_warnings(person)
     return context
+
+
+def _list_waiting_reviews(person: Person) -> list[tuple[Review, bool]]:
+    """Return the reviews that wait for the person's signature, each with whether no one else can give it."""
+    waiting = Review.objects.waiting_for(person).select_related("integration__in_force", "submitted_by")
+    waiting = waiting.defer("integration__in_force__document", "integration__search_text").prefetch_related("sign_offs")
+    reviews = shorten(waiting, MAX_ROWS, "reviews")
+    if not reviews:
+        return []
+    candidates = signers.load_candidates(reviews)
+    rows = []
+    for review in reviews:
+        awaited = signers.list_awaited_signers(review, candidates)
+        rows.append((review, any(set(signing_people) == {person} for _, signing_people in awaited)))
+    return rows
 
 
 def _load_groups(person: Person, administrator: Person | None, kinds: Iterable[holdings.Kind]) -> dict[str, Group]:
@@ -114,11 +131,9 @@ def _describe_warnings(person: Person) -> dict[str, Any]:
     others = Person.objects.filter(is_active=True).exclude(pk=person.pk)
     other_leads = Membership.objects.filter(filter_acting("person"), team=OuterRef("team"), is_lead=True)
     led = person.memberships.filter(is_lead=True).annotate(has_other_lead=Exists(other_leads.exclude(person=person)))
-    reviews = Review.objects.waiting_for(person).values("integration__name", "integration__slug")
     return {
         "led": led.select_related("team").order_by("has_other_lead", "team__name"),
         "last_in": person.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
-        "reviews": shorten(reviews, MAX_ROWS, "reviews"),
         "has_late_mail": delivery_problems.has_late_mail(person),
         "refused_mail": delivery_problems.find_refused_mail(person),
     }

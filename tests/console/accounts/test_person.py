@@ -11,7 +11,7 @@ from model_bakery import baker
 from registry import tasks
 from registry.access import permissions
 from registry.dead_letters.redrives import reports
-from registry.models import Event, Notice, OutboxMessage, Person, RedriveJob, Webhook
+from registry.models import Event, Membership, Notice, OutboxMessage, Person, RedriveJob, Webhook
 from registry.services.accounts import delegations, holdings, machines, people, tokens
 from registry.services.accounts.people import Access
 from registry.support.errors import Invalid
@@ -81,7 +81,7 @@ def test_an_administrator_ends_everything_that_a_leaver_has(secrets, ann, ada):
     assert not parse(client.get(url).content).select("[data-kind=reviews] form, [data-kind=redrives] form")
     assert client.post(f"{url}end/", {"kind": "redrives", "key": RedriveJob.objects.get().pk}).status_code == 403
     page = client.post(f"{url}deactivate/", follow=True)
-    for form in reversed(parse(page.content).select(".holdings form")):
+    for form in reversed(parse(page.content).select("[data-kind] form")):
         count = Event.objects.count()
         client.post(form["action"], {field["name"]: field["value"] for field in form.select("input")})
         assert Event.objects.count() > count, form
@@ -190,3 +190,17 @@ def test_queued_mail_does_not_reach_a_deactivated_person(review, ada, cora, paul
     people.set_active(cora, is_active=False, by=ada)
     addresses = {message.to[0] for message in deliver_mails()}
     assert (cora.email in addresses, paul.email in addresses) == (False, True)
+
+
+def test_the_page_names_the_reviews_that_wait_for_the_person(review, ada, cora, sign):
+    def read_waiting():
+        page = parse(sign_in(ada).get(f"/people/{cora.pk}/").content)
+        rows = page.select("[aria-labelledby=signatures] li > div:first-child")
+        return [row.get_text(" ", strip=True) for row in rows]
+
+    assert read_waiting() == ["Orders to payments 0.1 No one can sign instead"]
+    deputy = Person.objects.create(username="deputy")
+    Membership.objects.create(person=deputy, team=cora.memberships.get().team, is_lead=True)
+    assert read_waiting() == ["Orders to payments 0.1"]
+    sign(review)
+    assert read_waiting() == []

@@ -14,7 +14,7 @@ SLUG = "/integrations/orders-to-payments"
 @pytest.mark.parametrize(
     ("username", "url", "fields", "label"),
     [
-        ("ada", "/systems/new/", {"name": "<b>Shop", "slug": "No slug!"}, "Slug"),
+        ("ada", "/systems/new/", {"name": "<b>Shop", "slug": "No slug!"}, "Short name"),
         ("ada", "/people/invite/", {"addresses": "x"}, "E-mail addresses"),
         ("ada", "/brokers/new/", {"slug": ""}, "Environment"),
         ("ada", "/webhooks/new/", {"name": ""}, "Name"),
@@ -42,7 +42,7 @@ def test_the_summary_comes_first_and_links_each_field(approved, ann, ada, userna
 def test_deactivating_a_person_first_lists_what_depends_on_them(review, ada, paul, zoe):
     page = text(sign_in(ada).get(f"/people/{paul.pk}/"))
     assert "The only lead of Payments." in page
-    assert "Asked to sign: Orders to payments" in page
+    assert "Reviews that wait for them 1 Orders to payments" in page
     assert "The last person among the approvers." in text(sign_in(ada).get(f"/people/{zoe.pk}/"))
 
 
