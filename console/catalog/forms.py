@@ -14,7 +14,7 @@ CUSTOM_PREFIX = "custom_fields."
 
 class SystemForm(forms.Form):
     name = forms.CharField(max_length=200)
-    slug = forms.CharField(max_length=100, label="Slug", help_text=SLUG_HELP)
+    slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     description = forms.CharField(required=False, max_length=5_000, widget=forms.Textarea(attrs={"rows": 3}))
     team = SlugChoiceField(
         Team.objects.all(),
@@ -70,7 +70,7 @@ class CustomFieldForm(forms.Form):
     """A field that the organisation defines."""
 
     name = forms.CharField(max_length=100)
-    slug = forms.CharField(max_length=30, label="Slug", help_text=SLUG_HELP)
+    slug = forms.CharField(max_length=30, label="Short name", help_text=SLUG_HELP)
     subject = forms.ChoiceField(choices=CustomField.Subject.choices, label="For")
     kind = forms.ChoiceField(choices=list(KINDS.items()), label="Type", help_text="It can't be changed later.")
     choices = forms.CharField(
@@ -107,10 +107,10 @@ class TeamForm(forms.Form):
     """A team of the catalog and its members."""
 
     name = forms.CharField(max_length=200)
-    slug = forms.CharField(max_length=100, label="Slug", help_text=SLUG_HELP)
+    slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     contact = forms.CharField(required=False, max_length=300, help_text="An e-mail address, a chat channel or a pager.")
     is_platform = forms.BooleanField(
-        required=False, label="Platform team", help_text="Members of this team sign reviews as platform/infra."
+        required=False, label="Platform team", help_text="Its members sign for the platform and infrastructure."
     )
     is_privacy = forms.BooleanField(
         required=False, label="Privacy team", help_text="Its members sign where an approval rule asks for privacy."
@@ -138,7 +138,7 @@ def _find_last_position() -> int:
 
 class EnvironmentForm(forms.Form):
     name = forms.CharField(max_length=200)
-    slug = forms.CharField(max_length=100, label="Slug", help_text=SLUG_HELP)
+    slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     purpose = forms.CharField(required=False, max_length=300)
     position = forms.IntegerField(
         min_value=0, max_value=1_000, initial=_find_last_position, help_text="The position in lists."

@@ -18,8 +18,10 @@ from registry.models import (
     IndexedParty,
     Integration,
     Membership,
+    Organisation,
     Page,
     Review,
+    ReviewMode,
     System,
     Team,
     count_capped,
@@ -38,10 +40,16 @@ def teams(request: PageRequest) -> HttpResponse:
 
     def build_results(list_query: ListQuery) -> dict[str, Any]:
         page = paginate(_filter_teams(list_query), order=list_query.field, cursor=list_query.cursor)
-        return {"page": page, "counted_up_to": MAX_COUNT, "systems_of": _count_systems(page), "may_manage": may_manage}
+        return {"page": page, "counted_up_to": MAX_COUNT, "systems_of": _count_systems(page)}
 
     def build_page_context() -> dict[str, Any]:
-        return {"new": {"url": "team-new", "label": "New team"} if may_manage else None}
+        if not may_manage:
+            return {}
+        lacks_platform = not Team.objects.filter(is_platform=True).exists()
+        return {
+            "new": {"url": "team-new", "label": "New team"},
+            "needs_platform_team": lacks_platform and Organisation.load_review_mode() == ReviewMode.FIVE_ROLES,
+        }
 
     return list_pages.render_list(request, TEAMS, results=build_results, page_context=build_page_context)
 

@@ -7,7 +7,7 @@ from django import forms
 
 from registry.support.errors import DomainError, Invalid
 
-SLUG_HELP = "Lower-case letters, digits, dots and hyphens. Used in design records and URLs. It can't be changed later."
+SLUG_HELP = "For URLs and files: lower-case letters, digits, dots and hyphens. It can't be changed later."
 MAX_CHOICES = 200
 """The maximum number of choices in a menu."""
 

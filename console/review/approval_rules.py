@@ -33,6 +33,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
 
     context = {
         "title": f"Edit {rule.name}" if rule else "New approval rule",
+        "lead": "The rule applies where all its conditions are met. An empty condition is always met.",
         "crumb": Link("Reviews and checks", reverse("approval-rules")),
     }
     if rule is None:

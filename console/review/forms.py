@@ -29,7 +29,7 @@ class SlugListField(forms.CharField):
     """Slugs, separated by commas or spaces."""
 
     def __init__(self, *, label: str, help_text: str) -> None:
-        super().__init__(label=label, help_text=f"{help_text} Empty: any.", required=False, max_length=5_000)
+        super().__init__(label=label, help_text=help_text, required=False, max_length=5_000)
 
     def prepare_value(self, value: Any) -> Any:
         return ", ".join(value) if isinstance(value, list) else value
@@ -55,34 +55,29 @@ class ApprovalRuleForm(forms.Form):
         initial=100,
         help_text="If several rules match, the one with the highest weight applies.",
     )
-    criticalities = _build_checkboxes("Criticality", get_args(Criticality), labels.format_choice, "None selected: any.")
-    types = _build_checkboxes("Type", get_args(IntegrationType), labels.format_choice, "None selected: any.")
-    systems = SlugListField(label="Systems", help_text="Matches if one of them is a party. Enter slugs, with commas.")
-    teams = SlugListField(
-        label="Teams", help_text="Matches if one of them signs for a party. Enter slugs, with commas."
-    )
-    tags = SlugListField(label="Tags", help_text="Matches if the integration has one of these tags.")
+    criticalities = _build_checkboxes("Criticality", get_args(Criticality), labels.format_choice, "")
+    types = _build_checkboxes("Type", get_args(IntegrationType), labels.format_choice, "")
+    systems = SlugListField(label="Systems", help_text="Short names, with commas. One of them takes part.")
+    teams = SlugListField(label="Teams", help_text="Short names, with commas. One of them signs for a side.")
+    tags = SlugListField(label="Tags", help_text="The integration has one of them.")
     classifications = _build_checkboxes(
         "Data classification",
         FILTER_VALUES,
         labels.format_choice,
-        "Matches if a contract or an event has one of them. If none is selected, all match.",
+        "A contract or an event has one of them.",
     )
     has_external_party = forms.BooleanField(required=False, label="Only if a party is another company's system")
-    touches = _build_checkboxes(
-        "The change affects one of", SECTIONS, labels.format_field, "None selected: any section."
-    )
+    touches = _build_checkboxes("The change affects one of", SECTIONS, labels.format_field, "")
     within = _build_checkboxes(
         "The change affects only",
         SECTIONS,
         labels.format_field,
-        "Use it to ask for fewer signatures on small changes. If none is selected, all changes match.",
+        "To ask for fewer signatures on small changes.",
     )
     threads_block = forms.BooleanField(
         required=False,
         initial=True,
-        label="Unresolved comments",
-        help_text="The last signature is only possible when all comments are resolved.",
+        label="All comments must be resolved before the last signature",
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 

@@ -34,33 +34,33 @@ class RulesForm(forms.Form):
     has_wording_rule = forms.BooleanField(
         required=False,
         label="A change of wording needs only the author and one approver",
-        help_text="Wording is text that no service, alert, verdict or approval rule reads, such as the purpose.",
+        help_text="Text that nothing else depends on, such as the purpose.",
     )
     requires_completeness = forms.BooleanField(
         required=False,
-        label="Require completeness by criticality",
-        help_text="An empty template field is then an error or a warning, and warnings need a "
-        "justification even when working alone.",
+        label="Records must be complete",
+        help_text="A blank is then an error or a warning, depending on criticality. Warnings need a justification, "
+        "even if you work alone.",
     )
     requires_details = forms.BooleanField(
         required=False,
-        label="Completeness includes details beyond the template",
-        help_text="Such as availability, latency, support hours, the expected load and the schemas of events.",
+        label="A complete record also has details beyond the template",
+        help_text="Such as availability, support hours and the expected load.",
     )
     allows_open_details = forms.BooleanField(
         required=False,
         label="Details that an author doesn't know may stay blank",
-        help_text="Such as retry jitter, or how an error is handled. Doesn't apply if completeness is required.",
+        help_text="Such as how an error is handled. Not if records must be complete.",
     )
     requires_second_person = forms.BooleanField(
         required=False,
-        label="Overrides and retiring need a second person, also when working alone",
-        help_text="Another person reviews each ended override, and approves retiring a critical integration.",
+        label="Overrides and retiring need a second person, even if you work alone",
+        help_text="They review each ended override, and approve retiring a critical integration.",
     )
     has_open_enums = forms.BooleanField(
         required=False,
-        label="Enums are open",
-        help_text="Consumers have to accept unknown enum values, so a new value in a response is harmless.",
+        label="Adding a possible value to a response is harmless",
+        help_text="Such as a new order status. Consumers then have to accept values that they don't know.",
     )
 
 

@@ -17,8 +17,9 @@ from console.forms import edit_pages, form_pages, older_tabs
 from console.forms.action_forms import ActionForm, TextField
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
-from console.set_up.forms import ReviewModeForm, ReviewPeriodsForm, RulesForm
+from console.set_up.forms import MODE_DESCRIPTIONS, ReviewModeForm, ReviewPeriodsForm, RulesForm
 from registry.access import permissions
+from registry.design.quantities.plurals import format_count
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
 from registry.services import requirements
 from registry.services.set_up import organisation
@@ -36,7 +37,9 @@ def reviews_and_checks(request: PageRequest) -> HttpResponse:
     context = {
         "organisation": current,
         "rules_form": older_tabs.add_etag(RulesForm(initial=_build_initial(current))),
-        "mode": mode,
+        "mode_summary": f"{mode.label}. {MODE_DESCRIPTIONS[mode]}",
+        "rules_summary": _summarize_rules(current),
+        "periods_summary": _summarize_periods(current),
         "mode_form": older_tabs.add_etag(ReviewModeForm(initial=_build_initial(current))),
         "periods_form": older_tabs.add_etag(ReviewPeriodsForm(initial=_build_initial(current))),
         "rules": [(rule, _list_minimums(rule.minimums)) for rule in ApprovalRule.objects.all()],
@@ -47,6 +50,18 @@ def reviews_and_checks(request: PageRequest) -> HttpResponse:
         "may_change": may_manage and not organisation.needs_set_up(),
     }
     return render(request, "console/set_up/reviews.html", context)
+
+
+def _summarize_rules(current: Organisation) -> str:
+    sentences = [f"{field.label}." for name, field in RulesForm.base_fields.items() if getattr(current, name)]
+    if not current.requires_completeness:
+        sentences.append("Blanks are only a checklist.")
+    return " ".join(sentences)
+
+
+def _summarize_periods(current: Organisation) -> str:
+    periods = [f"{level}: every {format_count(months, 'month')}" for level, months in current.review_months.items()]
+    return " · ".join(map(str.capitalize, periods)) or "Owners aren't asked to confirm approved designs."
 
 
 @require_POST
@@ -66,7 +81,7 @@ def set_rules(request: PageRequest) -> HttpResponse:
         messages.success(request, "Saved. This applies to drafts and new reviews.")
         return redirect("approval-rules")
 
-    return _edit(request, "Wording, completeness and enums", RulesForm, submit, action=reverse("general-rules"))
+    return _edit(request, "How strict reviews are", RulesForm, submit, action=reverse("general-rules"))
 
 
 def set_review_periods(request: PageRequest) -> HttpResponse:

@@ -92,9 +92,9 @@ def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, coun
 def test_settings_show_only_the_permitted_sections(db: None, kind: str, expected: set[str]) -> None:
     client = sign_in(company.set_up(kind)[0])
     html = "".join(client.get(url).text for url in ("/organisation/", "/people/", "/approval-rules/", "/connections/"))
-    sections = set(re.findall(r'class="section-title" id="([^"]+)"', html))
-    common = {"custom-fields", "tags", "older-programs", "teams", "access", "approval-rules", "checks"}
-    assert sections == expected | common
+    sections = set(re.findall(r'<(?:h2|form class="[^"]*"|div class="stack-s measure") id="([^"]+)"', html))
+    common = {"custom-fields", "tags", "teams", "access", "approval-rules", "checks"}
+    assert sections - {"keys-title"} == expected | common
 
 
 def test_teams_and_data_flows_are_found_from_the_catalog(approved: Integration, cora: Person) -> None:

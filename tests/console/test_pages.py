@@ -185,7 +185,6 @@ def add_rows_of_each_kind(number, integration, catalog, *, author, administrator
         "redrives",
         "data-flows",
         "rules",
-        "account",
     ],
 )
 def test_empty_pages_show_an_empty_state(by_ann: Client, name: str) -> None:

@@ -19,7 +19,7 @@ def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: P
     source = letters.create_source(approved, broker, by=ops)
     decided.park(source, [letters.create_letter(source).pk], reason="Until Monday", by=oncall)
     page = sign_in(ops).get(reverse("audit-log"), {"kind": "letter."})
-    assert "Dead letters parked letter.parked" in text(page)
+    assert '<span title="letter.parked">Dead letters parked</span>' in page.text
     assert '<option value="letter.parked">Dead letters parked</option>' in page.content.decode()
 
 

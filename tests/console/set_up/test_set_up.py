@@ -137,7 +137,7 @@ def test_the_organisation_page_changes_the_mode(set_up):
     page = edit(
         set_up, "/organisation/", {"name": "Acme", "review_mode": "one_approver"}, follow=True, page="/approval-rules/"
     )
-    assert "Review mode: author and one approver" in text(page)
+    assert "Who signs Author and one approver" in text(page)
 
 
 def test_the_name_and_the_review_mode_are_saved_apart(set_up):
