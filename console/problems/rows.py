@@ -7,7 +7,7 @@ from django.urls import reverse
 
 from registry.design.record.pointers import get_section
 from registry.design.rules import RULES
-from registry.inbox.action_rows import DISCUSSION, DUE, NEWS, ActionRow
+from registry.inbox.action_rows import DISCUSSION, LATE, NEWS, NOW, ActionRow
 from registry.models import Alert, Observation, StoredCondition, SurveyFinding
 from registry.services.authoring import older_versions
 
@@ -17,13 +17,13 @@ def describe_alerts(alerts: Iterable[Alert]) -> Iterator[ActionRow]:
         environment = alert.environment
         query = {"environment": environment.slug} if environment else None
         yield ActionRow(
-            DUE,
+            NOW if alert.is_urgent else LATE,
             alert.started_at,
             "began",
             "bell",
             f"{alert.title}: {alert.integration.name}",
             environment.name if environment else "",
-            ". ".join(filter(None, (alert.severity.capitalize(), alert.detail, alert.describe_state()))),
+            " · ".join(filter(None, (alert.severity.capitalize(), alert.describe()))),
             reverse("integration-alerts", args=[alert.integration.slug], query=query),
             "Investigate",
         )
@@ -33,6 +33,14 @@ def describe_missing_set_up(conditions: Iterable[StoredCondition]) -> Iterator[A
     for condition in conditions:
         names = condition.integration.name, condition.environment.name
         yield ActionRow(NEWS, None, "", "outline", *names, f"{condition.title}.", condition.step[1], "Set up")
+
+
+def describe_missed_levels(conditions: Iterable[StoredCondition]) -> Iterator[ActionRow]:
+    for condition in conditions:
+        names = condition.integration.name, condition.environment.name
+        yield ActionRow(
+            NEWS, None, "", "half", *names, f"{condition.title}. {condition.detail}", condition.step[1], "Show"
+        )
 
 
 def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[ActionRow]:

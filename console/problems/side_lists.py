@@ -47,10 +47,11 @@ LABELS = {
     "reviews": "Reviews that can't finish",
     "conflicts": "Design conflicts by cause",
     "findings": "Design conflicts",
+    "missed-levels": "Missed service levels",
     "not-set-up": "Not set up",
     "not-observed": "Not observed",
     "left-out": "Ignored calls",
-    "ended-alerts": "Alerts that ended",
+    "ended-alerts": "Earlier alerts",
 }
 
 
@@ -97,6 +98,8 @@ def _select(
     observations = Observation.objects.unaccepted().with_related()
     if filters["environment"]:
         observations = observations.filter(environment__slug=filters["environment"])
+    stored = StoredCondition.objects.filter(environment__is_production=request.GET.get("in") != "others")
+    stored = stored.select_related("integration", "environment")
     match source:
         case "alerts":
             return alerts.firing(), "started_at", rows.describe_alerts
@@ -121,10 +124,11 @@ def _select(
             return LeftOutCalls.objects.select_related("environment"), "-calls_per_minute", None
         case "reviews":
             return upkeep_tasks.select_stuck_reviews(), "id", upkeep_tasks.describe_stuck_reviews
+        case "missed-levels":
+            return stored.filter(level=Level.UNTIDY), "integration_id", rows.describe_missed_levels
         case "not-set-up":
-            gaps = StoredCondition.objects.filter(level=Level.NOT_SET_UP, kind=clean_param(request.GET.get("kind", "")))
-            gaps = gaps.filter(environment__is_production=request.GET.get("in") != "others")
-            return gaps.select_related("integration", "environment"), "integration_id", rows.describe_missing_set_up
+            gaps = stored.filter(level=Level.NOT_SET_UP, kind=clean_param(request.GET.get("kind", "")))
+            return gaps, "integration_id", rows.describe_missing_set_up
     findings = SurveyFinding.objects.listing(rule=filters["rule"], severity=filters["severity"])
     if filters["cause"]:
         findings = findings.filter(cause=filters["cause"])

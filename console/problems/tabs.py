@@ -18,7 +18,7 @@ LISTS = {
         "left-out": "Ignored calls",
     },
 }
-UNTIDY_LISTS = (TIDY, "overrides", "reviews", "conflicts", "findings", "not-set-up")
+UNTIDY_LISTS = (TIDY, "missed-levels", "overrides", "reviews", "conflicts", "findings", "not-set-up")
 
 
 def build_context(source: str, counts: dict[str, str]) -> dict[str, Any]:

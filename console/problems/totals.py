@@ -20,7 +20,9 @@ _UNREVIEWED = """registry_override own WHERE ended_at IS NOT NULL AND reviewed_a
     SELECT FROM registry_override WHERE original_id = coalesce(own.original_id, own.id) AND id > own.id)"""
 _STUCK_REVIEWS = """registry_review
     WHERE state = 'open' AND id IN (SELECT review_id FROM registry_reviewcheck WHERE obstacle <> '')"""
+_STORED = "registry_storedcondition WHERE environment_id = ANY(%(environments)s)"
 UNTIDY = (
+    ("missed-levels", "Missed service levels", f"{_STORED} AND level = {Level.UNTIDY}"),
     ("undesigned", "Calls without a design", f"{_OBSERVED} state = 'undesigned'"),
     ("conflicts", "Conflicts between designs", "registry_surveyfinding"),
     ("differences", "Retired, but still called", f"{_OBSERVED} state = 'different' AND kind = 'retired'"),
@@ -49,7 +51,6 @@ def _write_count(rows: str, columns: str = "") -> str:
     return f"(SELECT count(*) FROM (SELECT {columns} FROM {rows} LIMIT {MAX_COUNT + 1}) capped)"  # noqa: S608
 
 
-_STORED = "registry_storedcondition WHERE environment_id = ANY(%(environments)s)"
 _LIVE = "registry_liveperiod WHERE environment_id = ANY(%(environments)s) AND ended_at IS NULL"
 _FIRING = "registry_alert WHERE ended_at IS NULL AND greatest(seen_at, polled_at) >= %(heard_since)s"
 _DIFFERENT = f"{_OBSERVED} state IN ('different', 'silent')"
@@ -76,7 +77,8 @@ def load_totals(environment_ids: list[int], side: str) -> dict[str, Any]:
     untidy, not_set_up, shared_rows = [], [], []
     for (source, label, _), count in zip(UNTIDY, totals.untidy, strict=True):
         if count:
-            untidy.append((Link(label, f"?source={source}"), _format_count(count)))
+            url = f"?source={source}&in={side}" if source == "missed-levels" else f"?source={source}"
+            untidy.append((Link(label, url), _format_count(count)))
     for (kind, label), count in zip(NOT_SET_UP.items(), totals.not_set_up, strict=True):
         if count:
             not_set_up.append((Link(label, f"?source=not-set-up&kind={kind}&in={side}"), _format_count(count)))

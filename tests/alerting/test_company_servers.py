@@ -136,7 +136,7 @@ def test_a_rule_is_only_met_while_it_has_input(monitoring, console, ann, sign):
         monitoring.edit("prometheus", lambda file: file["scrape_configs"].append(job))
         monitoring.sync()
         wait_for(lambda: monitoring.list_teams(environment="staging"))
-        assert list_states() == {"not_set_up"} and "can't fire" in console.find("queue_length").evidence
+        assert list_states() == {"not_set_up"} and "has no data" in console.find("queue_length").evidence
         export("production", 0)
         wait_for(lambda: list_states() == {"holds"})
         export("production", 9)
@@ -157,7 +157,7 @@ def test_an_alert_that_outlives_its_input_is_not_called_unable_to_fire(monitorin
     Instance.objects.all().delete()
     wait_for(lambda: console.find().state == "not_known")
     assert monitoring.list_alerts() and "Firing" in console.read()
-    assert console.find().evidence == "Prometheus lacks current data for the rule, so it would miss a new failure"
+    assert console.find().evidence == "Prometheus has no current data"
 
 
 def test_only_a_silence_that_keeps_the_page_back_counts(monitoring, console, production):

@@ -86,7 +86,7 @@ def test_a_topic_that_was_not_found_as_a_queue_is_not_blamed_on_its_broker(signe
     [promise] = [promise for promise in list_promises(production) if promise.kind == "topic"]
     assert (promise.state, promise.is_problem) == ("not_known", False)
     page = browsing.text(browsing.sign_in(ann).get(f"/integrations/{SLUG}/?environment=production"))
-    assert "It is an exchange, which the registry doesn't look up" in page
+    assert "Exchanges aren't looked up" in page
     assert "can't be read" not in page and "Connect its broker" not in page
 
 
@@ -108,7 +108,7 @@ def test_each_broken_part_changes_exactly_its_promises(
         clock["ahead"] += timedelta(minutes=minutes)
         if has_instance:
             calls = clock["calls"] = clock["calls"] + 1_000
-            counters = {CONTRACT: Counters(calls, failures, latency=(calls, *[0] * 13))}
+            counters = {CONTRACT: Counters(calls, failures, latency=(calls, *[0] * 13), refused=0)}
             send_report(
                 release=integration.releases.filter(environment=production).latest("number").number - releases_behind,
                 counters=counters,
@@ -197,10 +197,11 @@ def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada, settings)
     assert answer["version"] == signed.version and {entry["kind"] for entry in answer["items"]} == KINDS
     browser, worst = browsing.sign_in(ada), answer["items"][0]
     page = browsing.text(browser.get(f"/integrations/{SLUG}/design/"))
-    assert worst["sentence"] in page and worst["evidence"] in page
+    assert worst["evidence"] in page
     assert page.count("Prometheus is not connected") == 1
     gaps = select(browser.get(f"/integrations/{SLUG}/"), "#promise-list [data-state=unset] a")
     steps = {entry["next_step_url"] for entry in answer["items"] if entry["state"] == "not_set_up"}
+    steps |= {entry["next_step_url"] for entry in answer["items"] if entry["evidence"] == "Prometheus is not connected"}
     assert {settings.PUBLIC_URL + gap["href"] for gap in gaps} == steps
     counts = read_rows(browser.get("/problems/?source=tidy"), "unset")
     assert counts[:3] == ["SDKs 1", "Call counts 1", "Alerts 1"]

@@ -95,7 +95,7 @@ def test_met_needs_the_file_of_each_run_only_if_that_is_signed(clearing):
             clearing.report()
         clearing.go_to(day, 18)
         assert clearing.states == [state]
-        assert ("The first file of each scheduled day" in clearing.read()) == (expected is None)
+        assert ("The day's first file" in clearing.read()) == (expected is None)
     assert list_outcomes() == ["in_time", "in_time", "missing", "in_time"]
 
 

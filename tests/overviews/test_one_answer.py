@@ -55,7 +55,7 @@ class Running:
     def report(self, calls=0, failures=0, *, system="alpha", features="graphql", **fields):
         place = {"system": System.objects.get(slug=system), "environment": self.company.production}
         _, secret = tokens.issue_service(name="service", **place, by=self.company.ada)
-        report = {"release": 1, "counters": {CONTRACT: {"calls": calls, "failures": failures}}, **fields}
+        report = {"release": 1, "counters": {CONTRACT: {"calls": calls, "failures": failures, "refused": 0}}, **fields}
         body = {"instance": "a", "sdk": "x", "started_at": self.started_at.isoformat(), "integrations": {SLUG: report}}
         headers = {"Authorization": f"Bearer {secret}", "X-Settings-Features": features}
         assert Client().post("/api/v1/instances", body, "application/json", headers=headers).status_code == 200
@@ -118,7 +118,7 @@ def test_an_older_sdk_counts_only_the_http_errors_of_graphql(running):
     running.release("graphql", retries_only_queries=True)
     running.report(1_000, features="")
     assert running.read_all() == "attention"
-    assert f"only HTTP errors of {CONTRACT} are counted" in running.read(f"/integrations/{SLUG}/")
+    assert f"Only HTTP errors of {CONTRACT} are counted" in running.read(f"/integrations/{SLUG}/")
 
 
 @pytest.mark.parametrize(

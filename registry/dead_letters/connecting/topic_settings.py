@@ -8,13 +8,16 @@ from django.utils import timezone
 
 from registry.brokers import BROKERS, BrokerError, NoSuchQueue, Unreachable
 from registry.dead_letters.connecting import connections
-from registry.models import Broker, IndexedTopic, ObservedTopic
+from registry.models import Broker, IndexedTopic, Observation, ObservedTopic
 from registry.services.validation import truncate
 from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 
 MAX_AGE = timedelta(minutes=10)
+MAX_AGE_IF_WRONG = timedelta(seconds=30)
+"""Someone may be repairing it, and waits for the page to agree."""
+NOT_LOOKED_UP = "It may be an exchange or a subject, which isn't looked up."
 MAX_RUN_S = 30
 NEVER = datetime.min.replace(tzinfo=UTC)
 
@@ -29,11 +32,14 @@ def read_due(broker_id: int) -> None:
     stored_times = dict(stored_topics.values_list("name", "read_at"))
     stored_topics.filter(name__in=stored_times.keys() - kinds.keys()).delete()
     read_times = {name: stored_times.get(name, NEVER) for name in kinds}
+    wrong_names = _list_wrong_names(broker)
     deadline = time.monotonic() + MAX_RUN_S
     outage = ""
     for name, read_at in sorted(read_times.items(), key=lambda entry: entry[1]):
-        if time.monotonic() > deadline or read_at > timezone.now() - MAX_AGE:
+        if time.monotonic() > deadline:
             break
+        if read_at > timezone.now() - (MAX_AGE_IF_WRONG if name in wrong_names else MAX_AGE):
+            continue
         topic = ObservedTopic(broker=broker, name=name, problem=outage, read_at=timezone.now())
         if not outage and not _ask(broker, topic, kinds[name]):
             outage = topic.problem
@@ -41,6 +47,14 @@ def read_due(broker_id: int) -> None:
         ObservedTopic.objects.bulk_create(
             [topic], update_conflicts=True, unique_fields=("broker", "name"), update_fields=columns
         )
+
+
+def _list_wrong_names(broker: Broker) -> set[str]:
+    """Return the topics that were missing, couldn't be asked about, or differ from a design."""
+    unconfirmed = ObservedTopic.objects.filter(broker=broker).exclude(exists=True)
+    names = set(unconfirmed.exclude(problem__endswith=NOT_LOOKED_UP).values_list("name", flat=True))
+    differences = Observation.objects.unaccepted().filter(state=Observation.State.DIFFERENT, consumer="")
+    return names | set(differences.filter(environment=broker.environment_id).values_list("subject", flat=True))
 
 
 def _load_designed_kinds(broker: Broker) -> dict[str, str]:
@@ -72,7 +86,7 @@ def _ask(broker: Broker, topic: ObservedTopic, kind: str) -> bool:
         if kind == "queue" or BROKERS[broker.kind].has_plain_topics:
             topic.exists = False
         else:
-            topic.problem = truncate(f"{error} It may be an exchange or a subject, which isn't looked up.", 500)
+            topic.problem = truncate(f"{error} {NOT_LOOKED_UP}", 500)
     except BrokerError as error:
         topic.problem = truncate(str(error), 500)
         return not isinstance(error, Unreachable)

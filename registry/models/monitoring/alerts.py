@@ -21,6 +21,7 @@ REPEATED_WITHIN = timedelta(hours=24)
 """Alertmanager repeats alerts that are still firing, by default every four hours."""
 READING_LASTS = timedelta(minutes=3)
 """How long a reading of Prometheus or Alertmanager counts. There is one every 30 seconds."""
+URGENT_SEVERITIES = ("critical", "high")
 UNRELATED_TO_RELEASES = (MISSING_DATA.alert, MISSING_FILE.alert)
 """The alerts that say nothing about a version."""
 
@@ -140,6 +141,10 @@ class Alert(models.Model):
     @property
     def is_silenced(self) -> bool:
         return self.silenced_until is not None and self.silenced_until > timezone.now()
+
+    @property
+    def is_urgent(self) -> bool:
+        return self.severity in URGENT_SEVERITIES and not self.is_silenced
 
     def describe(self) -> str:
         """Say what was observed, and what is special about the alert."""

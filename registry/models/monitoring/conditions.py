@@ -15,6 +15,8 @@ class Level(models.IntegerChoices):
     ATTENTION = 1
     NOT_KNOWN = 2
     NOT_SET_UP = 3
+    UNTIDY = 4
+    """A level that was missed, although calls no longer fail."""
 
 
 class Judgement(models.Model):

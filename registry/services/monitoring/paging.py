@@ -44,6 +44,8 @@ def explain_doubt(states: Iterable[AlertState]) -> str:
             continue
         has_input = True
         if not pagers <= set(state.confirmed_receivers):
+            if state.rule.is_not_connected:
+                return "Alerts are not set up"
             muted = "Alerts are silenced" if state.routing.silenced_until else "Alerts are inhibited"
             return muted if state.routing.muting else _WORDS[state.verdict.state]
     if not has_pagers:

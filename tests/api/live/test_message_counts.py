@@ -107,17 +107,17 @@ def test_deduplication_only_holds_while_the_signed_group_processes_messages(send
     assert find_promise(release, "deduplication") == ("not_known", "No messages are reported")
     assert find_promise(release, "settings") == ("not_known", f"No consumer reports messages of {TOPIC}")
     send({**NAMES, "group": "mistyped", "processed": 5})
-    assert find_promise(release, "deduplication") == ("not_known", "Messages are reported under another group's name")
+    assert find_promise(release, "deduplication") == ("not_known", "Reported under another group's name")
     send({**NAMES, "dead": 1})
     assert find_promise(release, "deduplication")[0] == "not_known"
     send({**NAMES, "processed": 5, "duplicates": 2})
-    assert find_promise(release, "deduplication") == ("holds", "2 duplicates in 7 messages")
+    assert find_promise(release, "deduplication") == ("holds", "2 skipped in 7 messages")
     assert find_promise(release, "settings")[0] == "holds"
     for row in MessageHour.objects.all():
         row.hour -= timedelta(days=1)
         row.save()
     instances.prune()
-    assert find_promise(release, "deduplication") == ("not_known", "No message was processed in the last day")
+    assert find_promise(release, "deduplication") == ("not_known", "Nothing processed in the last day")
     instances.prune(at=timezone.now() + timedelta(days=7))
     assert not MessageHour.objects.exists()
 
@@ -207,4 +207,4 @@ def test_the_retries_only_hold_while_each_signed_group_reports(send, release):
     assert find_promise(release, "settings")[0] == "holds"
     ProcessTotal.objects.update(reported_at=timezone.now() - timedelta(minutes=2))
     send({**NAMES, "processed": 1})
-    assert find_promise(release, "settings") == ("not_known", "No running instance reports messages for billing")
+    assert find_promise(release, "settings") == ("not_known", "No instance reports messages for billing")

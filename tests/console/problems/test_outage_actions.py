@@ -144,7 +144,7 @@ class TestPaging:
         return document
 
     @pytest.mark.parametrize(
-        ("channel", "words"), [("slack", "Nobody is paged"), ("pagerduty", "Paging is not confirmed")]
+        ("channel", "words"), [("slack", "Nobody is paged"), ("pagerduty", "Alerts are not set up")]
     )
     def test_the_card_says_if_nobody_is_paged(self, service, oncall, words):
         service.run(1, bad=240)

@@ -94,8 +94,8 @@ def _explain_missing_input(alert: Alert, inputs: list[Input]) -> Verdict:
     names = {names[0] for names in list_inputs(alert)}
     if any(series.metric in names for series in inputs):
         # The rule may hold the last value for some minutes, so its alert can still be firing.
-        return Verdict(State.NO_INPUT, "Prometheus lacks current data for the rule, so it would miss a new failure.")
-    return Verdict(State.NO_INPUT, "Prometheus has no data for the rule, so it can't fire.", was_set_up=False)
+        return Verdict(State.NO_INPUT, "Prometheus has no current data.")
+    return Verdict(State.NO_INPUT, "Prometheus has no data.", was_set_up=False)
 
 
 def _list_routings(

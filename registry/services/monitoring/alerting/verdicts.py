@@ -24,6 +24,10 @@ class Verdict(NamedTuple):
     """Whether a connected server doesn't answer, which setting alerts up again wouldn't cure."""
 
     @property
+    def is_not_connected(self) -> bool:
+        return self.state == State.NOT_KNOWN and not self.was_set_up
+
+    @property
     def rank(self) -> int:
         return list(State).index(self.state)
 

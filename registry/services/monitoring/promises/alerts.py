@@ -5,6 +5,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from registry.design.alerts.routes import format_receivers
+from registry.design.alerts.titles import build_title
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.models.monitoring.alerts import UNRELATED_TO_RELEASES
@@ -16,6 +17,7 @@ from registry.services.monitoring.promises.promise import Kind, Promise, State, 
 from registry.support.page_paths import build_path
 
 SOURCE = "Prometheus and Alertmanager"
+ROLLBACK_NAME = "Automatic rollback"
 POINTERS = {Kind.ALERT: "monitoring.alert_routes", Kind.ROLLBACK: "monitoring.roll_back_on_alert"}
 TITLES = {Kind.ALERT: "Alerts wouldn't arrive as signed", Kind.ROLLBACK: "The automatic rollback may not start"}
 
@@ -34,7 +36,7 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
             promise = Promise(Kind.ALERT, promise.pointer, sentence, State.NOT_SET_UP, text, _link_alerts(evidence))
         elif promise.state == State.HOLDS and others:
             promise = replace(promise, evidence=f"Also sent to {format_receivers(others)}")
-        yield promise
+        yield replace(promise, name=f"Alert “{build_title(alert.name, alert.meaning)}”")
     routed = [alert_state for alert_state in evidence.alerts if alert_state.signed_receivers]
     if evidence.unsigned_alerts and all(alert_state.rule == verdicts.LOADED for alert_state in routed):
         text = f"Prometheus still has {format_count(evidence.unsigned_alerts, 'alert')} of another version"
@@ -54,10 +56,13 @@ def check_rollback(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         for alert_state in with_input or critical
     ]
     if promises:
-        yield min(promises, key=lambda promise: list(State).index(promise.state))
+        worst = min(promises, key=lambda promise: list(State).index(promise.for_programs().state))
+        yield replace(worst, name=ROLLBACK_NAME)
     else:
-        text = "No signed alert would start it"
-        yield Promise(Kind.ROLLBACK, POINTERS[Kind.ROLLBACK], sentence, State.NOT_SET_UP, text, _link_alerts(evidence))
+        text, step = "No signed alert would start it", _link_alerts(evidence)
+        yield Promise(
+            Kind.ROLLBACK, POINTERS[Kind.ROLLBACK], sentence, State.NOT_SET_UP, text, step, name=ROLLBACK_NAME
+        )
 
 
 def _judge(kind: Kind, sentence: str, verdict: verdicts.Verdict, alert: AlertState, evidence: Evidence) -> Promise:
@@ -79,6 +84,9 @@ def _judge(kind: Kind, sentence: str, verdict: verdicts.Verdict, alert: AlertSta
     title = TITLES[kind] if state == State.FAILS else ""
     if is_shared and verdict.was_set_up:
         title = text
+    released_answer = None
+    if verdict == alert.rule and verdict.is_not_connected:
+        state, released_answer = State.NOT_SET_UP, (state, text)
     return Promise(
         kind,
         POINTERS[kind],
@@ -90,6 +98,7 @@ def _judge(kind: Kind, sentence: str, verdict: verdicts.Verdict, alert: AlertSta
         alert.read_at,
         title=title,
         is_installation_wide=is_shared,
+        released_answer=released_answer,
     )
 
 

@@ -52,7 +52,7 @@ class Condition:
 
     @property
     def is_problem(self) -> bool:
-        return self.level != Level.NOT_SET_UP and not self.is_installation_wide
+        return self.level < Level.NOT_SET_UP and not self.is_installation_wide
 
     @property
     def state(self) -> State:
@@ -64,19 +64,25 @@ class Condition:
 
 
 def to_condition(promise: Promise, environment_id: int) -> Condition:
-    """Convert a promise that is a problem, or isn't set up."""
+    """Convert a promise that is a problem, isn't set up, or is to be tidied up."""
     level, label = Level.NOT_SET_UP, ""
-    if promise.state == State.FAILS:
+    if promise.is_past:
+        level = Level.UNTIDY
+    elif promise.state == State.FAILS:
         level, label = Level.BROKEN if promise.is_broken else Level.ATTENTION, LABELS[promise.kind]
     elif promise.is_problem:
         level, label = Level.NOT_KNOWN, NOT_KNOWN
     title = promise.title or promise.evidence
+    detail = "" if promise.evidence in title else f"{promise.evidence.removesuffix('.')}."
+    if promise.kind == Kind.TOPIC and promise.observed_at:
+        # Brokers are asked about their topics less often than anything else.
+        detail = f"{detail} Asked at {promise.observed_at:%H:%M} UTC.".strip()
     return Condition(
         promise.kind,
         level,
         label,
         title,
-        "" if promise.evidence in title else f"{promise.evidence.removesuffix('.')}.",
+        detail,
         promise.step,
         environment_id=environment_id,
         subject=promise.subject,

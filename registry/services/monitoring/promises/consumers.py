@@ -23,13 +23,16 @@ def check_deduplication(record: DesignRecord, evidence: Evidence, now: datetime)
 def _check_group(topic: str, group: str, evidence: Evidence) -> Promise:
     """`group` is empty if the record names no consumer group. The reports of all groups count then."""
     subject = f"Group {group}" if group else "The consumer"
-    promise = partial(Promise, Kind.DEDUPLICATION, "deduplication", f"{subject} skips duplicates of {topic}")
+    sentence, name = f"{subject} skips duplicates of {topic}", f"Duplicates of {topic}"
+    if group:
+        name += f" in {group}"
+    promise = partial(Promise, Kind.DEDUPLICATION, "deduplication", sentence, name=name)
     details = Step("See the messages", f"{evidence.build_path('integration')}#messages")
     readers = [consumption for consumption in evidence.consumption if consumption.topic == topic]
     own_readers = [consumption for consumption in readers if group in ("", consumption.group)]
     if not own_readers:
         if any(not consumption.group for consumption in readers):
-            return promise(State.NOT_KNOWN, "Messages are reported under another group's name", details)
+            return promise(State.NOT_KNOWN, "Reported under another group's name", details)
         # A running service may skip duplicates without counting them, as `process_once` does.
         state = State.NOT_KNOWN if evidence.uptake.total else State.NOT_SET_UP
         return promise(state, "No messages are reported", Step("Connect a consumer", evidence.build_path("connect")))
@@ -38,7 +41,5 @@ def _check_group(topic: str, group: str, evidence: Evidence) -> Promise:
     processed = sum(consumption.counts.processed for consumption in own_readers)
     duplicates = sum(consumption.counts.duplicates for consumption in own_readers)
     if not processed and not duplicates:
-        return reported(State.NOT_KNOWN, "No message was processed in the last day")
-    return reported(
-        State.HOLDS, f"{format_count(duplicates, 'duplicate')} in {format_count(processed + duplicates, 'message')}"
-    )
+        return reported(State.NOT_KNOWN, "Nothing processed in the last day")
+    return reported(State.HOLDS, f"{duplicates:,} skipped in {format_count(processed + duplicates, 'message')}")

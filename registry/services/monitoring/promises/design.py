@@ -5,8 +5,8 @@ from functools import partial
 
 from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.models.monitoring.conditions import Level
-from registry.models.monitoring.observations import SYMPTOMS
-from registry.services.monitoring.promises import service_levels
+from registry.models.monitoring.observations import SYMPTOMS, Observation
+from registry.services.monitoring.promises import service_levels, topics
 from registry.services.monitoring.promises.condition import Condition
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Step
@@ -27,15 +27,26 @@ def judge_design(evidence: Evidence) -> Iterator[Condition]:
             title = f"Only HTTP errors of {name} are counted"
             yield condition(Kind.GRAPHQL_ERRORS, Level.NOT_SET_UP, "", title, "", repair, subject=name)
     for entry in evidence.differences:
-        if not entry.is_accepted:
-            period = " over up to a week of telemetry" if entry.kind in ("errors", "cut_off") else ""
-            yield condition(
-                Kind.SYMPTOM if entry.kind in SYMPTOMS else Kind.DIFFERENCE,
-                Level.ATTENTION,
-                "Not as signed",
-                TITLES.get(entry.kind, entry.title),
-                f"Signed: {entry.designed}. Observed{period}: {entry.observed.rstrip('.')}.",
-                Step("See the difference", f"{evidence.build_path('integration')}&show=observed#observed"),
-                subject=entry.subject,
-                since=entry.started_at,
-            )
+        if not entry.is_accepted and (difference := _judge_difference(entry, evidence)):
+            yield difference
+
+
+def _judge_difference(entry: Observation, evidence: Evidence) -> Condition | None:
+    period = " over up to a week of telemetry" if entry.kind in ("errors", "cut_off") else ""
+    topic = next((topic for topic in evidence.record.topics if topic.name == entry.subject), None)
+    if topic and (report := evidence.topics.get((topic.broker or "", entry.subject))):
+        if topics.is_overtaken(topic, entry.kind, evidence):
+            return None
+        period = period or f" on {report.read_at:%-d %B at %H:%M} UTC"
+    is_past = entry.kind == "errors" and not service_levels.do_calls_fail_now(evidence)
+    return Condition(
+        Kind.SYMPTOM if entry.kind in SYMPTOMS else Kind.DIFFERENCE,
+        Level.UNTIDY if is_past else Level.ATTENTION,
+        "Not as signed",
+        TITLES.get(entry.kind, entry.title),
+        f"Signed: {entry.designed}. Observed{period}: {entry.observed.rstrip('.')}.",
+        Step("See the difference", f"{evidence.build_path('integration')}&show=observed#observed"),
+        environment_id=evidence.environment.pk,
+        subject=entry.subject,
+        since=entry.started_at,
+    )

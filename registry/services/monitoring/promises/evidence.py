@@ -43,11 +43,12 @@ _CLIENTS = """
     SELECT integration_id, system.slug AS system, features, observed_at IS NOT NULL AS is_observed,
         %(ended)s <> ALL(features) AND started_at < reported_at - %(silent_after)s AS is_service,
         ARRAY(SELECT key FROM jsonb_each(counters) WHERE value @? '$.calls ? (@ > 0)') AS counted,
+        ARRAY(SELECT key FROM jsonb_each(counters) WHERE value ->> 'refused' IS NULL) AS without_refusals,
         max(reported_at) AS last_at
     FROM registry_instancereport report JOIN registry_instance instance ON instance.id = instance_id
     JOIN registry_system system ON system.id = system_id
     WHERE integration_id = ANY(%(keys)s) AND report.environment_id = %(environment)s
-    GROUP BY 1, 2, 3, 4, 5, 6 ORDER BY last_at"""
+    GROUP BY 1, 2, 3, 4, 5, 6, 7 ORDER BY last_at"""
 
 
 @dataclass(slots=True)
@@ -62,6 +63,8 @@ class Evidence:
     counted_contracts: set[str] = field(default_factory=set)
     called_contracts: set[str] = field(default_factory=set)
     """Those of `counted_contracts` that a running instance of their consumer has called."""
+    without_refusals: set[str] = field(default_factory=set)
+    """Those of `counted_contracts` whose last client, or any running one, doesn't count 401, 403 and 429."""
     ignored_settings: set[str] = field(default_factory=set)
     differences: list[Observation] = field(default_factory=list)
     achievement: history.Achievement | None = None
@@ -156,12 +159,20 @@ def _add_instances(by_id: dict[int, Evidence], environment: Environment) -> None
     if not reporting_ids:
         return
     running_since = timezone.now() - SILENT_AFTER
+    running_without_refusals = set()
     for client in sql.select(
         _CLIENTS, keys=reporting_ids, environment=environment.pk, ended=features.LAST_REPORT, silent_after=SILENT_AFTER
     ):
         evidence, system = by_id[client.integration_id], client.system
         evidence.reported_at, evidence.was_last_report_of_service = client.last_at, client.is_service
         evidence.counted_contracts.update(client.counted)
+        for name in client.counted:
+            if name in client.without_refusals:
+                evidence.without_refusals.add(name)
+                if client.last_at >= running_since:
+                    running_without_refusals.add((client.integration_id, name))
+            elif (client.integration_id, name) not in running_without_refusals:
+                evidence.without_refusals.discard(name)
         if client.last_at < running_since:
             continue
         evidence.ignored_settings.update(evidence.release.list_ignored(system, client.features))

@@ -29,7 +29,10 @@ def _judge(history: FileHistory, evidence: Evidence) -> Promise:
     pointer = f"contracts[{terms.contract}].definition.deadline"
     timetable, last = terms.timetable, history.deciding_run
     files = "The first file of each scheduled day" if timetable.skips_runs else "Each scheduled file"
-    promise = partial(Promise, Kind.FILE, pointer, f"{files} arrives by {terms.timing.deadline} ({terms.contract})")
+    sentence = f"{files} arrives by {terms.timing.deadline} ({terms.contract})"
+    subject = "The day's first file" if timetable.skips_runs else "Files"
+    name = f"{subject} of {terms.contract} by {terms.timing.deadline}"
+    promise = partial(Promise, Kind.FILE, pointer, sentence, name=name)
     if last is None or not (history.next_run or last.is_missed):
         step = Step("See the design", evidence.build_path("design"))
         has_calendar_ended = timetable.schedule.calendar and not timetable.obstacle

@@ -1,13 +1,14 @@
 """Runs all checks of whether the promises of a signed record hold."""
 
 import logging
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import datetime
 
 from django.utils import timezone
 
+from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.models import Person
 from registry.services.monitoring.promises import (
@@ -39,15 +40,15 @@ CHECKS = {
     Kind.TOPIC: ("Topics", topics.check_topics),
 }
 PLURALS = {
-    Kind.FILE: ("files", "arrived in time"),
-    Kind.ALERT: ("alerts", "are loaded and routed as signed"),
-    Kind.SYNTHETIC_CHECK: ("synthetic checks", "pass"),
-    Kind.PACT: ("pacts", "are verified"),
-    Kind.SCENARIO: ("test scenarios", "pass"),
-    Kind.DEDUPLICATION: ("consumers", "skip duplicates"),
-    Kind.PROGRESS: ("consumers", "process their messages"),
-    Kind.TOPIC: ("topics", "exist as signed"),
-    Kind.DEAD_LETTER_QUEUE: ("dead-letter queues", "are empty"),
+    Kind.FILE: ("files", "in time"),
+    Kind.ALERT: ("alerts", "routed as signed"),
+    Kind.SYNTHETIC_CHECK: ("synthetic checks", "passed"),
+    Kind.PACT: ("pacts", "verified"),
+    Kind.SCENARIO: ("test scenarios", "passed"),
+    Kind.DEDUPLICATION: ("checks for duplicates", "in use"),
+    Kind.PROGRESS: ("consumers", "working"),
+    Kind.TOPIC: ("topics", "as signed"),
+    Kind.DEAD_LETTER_QUEUE: ("dead-letter queues", "empty"),
 }
 
 
@@ -62,7 +63,7 @@ def check_promises(record: DesignRecord, evidence: Evidence, now: datetime) -> l
             except Exception:
                 logger.exception("%s of %s couldn't be checked", noun, evidence.release.integration.slug)
         promises.append(describe_error(kind, noun, evidence))
-    return sorted(dict.fromkeys(promises), key=lambda promise: list(State).index(promise.state))
+    return sorted(dict.fromkeys(promises), key=lambda promise: list(State).index(promise.for_programs().state))
 
 
 def describe_error(kind: Kind, noun: str, evidence: Evidence) -> Promise:
@@ -71,10 +72,11 @@ def describe_error(kind: Kind, noun: str, evidence: Evidence) -> Promise:
 
 
 def list_conditions(evidence: Evidence, promises: Iterable[Promise]) -> list[Condition]:
-    """Return the problems, and one condition for each kind that isn't set up."""
+    """Return the problems, and one condition for each kind that isn't set up or is to be tidied up."""
     conditions: dict[tuple[Kind, str], Condition] = {}
     for promise in promises:
-        if promise.is_problem or promise.is_installation_wide or promise.state == State.NOT_SET_UP:
+        is_untidy = promise.is_past and not promise.is_listed_elsewhere
+        if promise.is_problem or is_untidy or promise.is_installation_wide or promise.state == State.NOT_SET_UP:
             condition = to_condition(promise, evidence.environment.pk)
             conditions.setdefault((promise.kind, condition.title if promise.is_problem else ""), condition)
     return [*conditions.values(), *design.judge_design(evidence)]
@@ -86,25 +88,41 @@ def list_visible(evidence: Evidence, by: Person) -> list[Promise]:
 
 
 def fold(promises: Iterable[Promise]) -> list[Promise]:
-    """Merge the promises of a kind into one line if they hold, or have the same gap."""
+    """Return the rows of a page, with short titles as sentences. Promises that hold or share a gap are merged."""
     groups = defaultdict(list)
+    totals: Counter[Kind] = Counter()
     for promise in promises:
         gap = None if promise.state == State.HOLDS else (promise.evidence, promise.step)
         groups[promise.kind, promise.state, gap, promise.title].append(promise)
-    return [_combine(group) if len(group) > 1 else group[0] for group in groups.values()]
+        totals[promise.kind] += 1
+    rows = []
+    for first, *others in groups.values():
+        if others:
+            rows.append(_combine([first, *others], totals[first.kind]))
+        else:
+            rows.append(replace(first, sentence=first.name or first.sentence))
+    return rows
 
 
-def _combine(group: list[Promise]) -> Promise:
+def _combine(group: list[Promise], total: int) -> Promise:
+    """`total` counts the promises of their kind."""
     first, *others = group
+    evidence = [promise.evidence for promise in group if promise.evidence]
     if first.kind in PLURALS:
         noun, predicate = PLURALS[first.kind]
-        sentence = f"{len(group)} {noun} {predicate}" if first.state == State.HOLDS else f"{len(group)} {noun}"
+        title = noun.capitalize() if len(group) == total else f"{len(group)} {noun}"
+        if first.state == State.HOLDS:
+            # That an alert has further receivers is the only evidence that a count doesn't sum up.
+            remarks = evidence if first.kind == Kind.ALERT else []
+            title, evidence = noun.capitalize(), [f"{len(group)} {predicate}", *remarks]
+    elif first.kind == Kind.SERVICE_LEVEL and len(group) == total:
+        title = "Service levels"
     else:
-        sentence = ", ".join([first.sentence, *(promise.sentence.lower() for promise in others)])
+        title = join_words([first.name, *(promise.name.lower() for promise in others)])
     return replace(
         first,
-        sentence=sentence,
-        evidence=", ".join(dict.fromkeys(promise.evidence for promise in group if promise.evidence)),
-        source=", ".join(dict.fromkeys(promise.source for promise in group)),
+        sentence=title,
+        evidence=" · ".join(dict.fromkeys(evidence)),
+        source=", ".join(dict.fromkeys(promise.source for promise in group if promise.source)),
         observed_at=min((promise.observed_at for promise in group if promise.observed_at), default=None),
     )

@@ -14,8 +14,6 @@ from registry.services.monitoring.promises.promise import Kind, Step
 from registry.support.page_paths import build_path
 from registry.telemetry.current import UNCOUNTED_ANSWERS, Reading
 
-URGENT_SEVERITIES = ("critical", "high")
-
 
 def judge_calls(reading: Reading, path: str, now: datetime) -> Condition | None:
     condition = partial(
@@ -46,7 +44,7 @@ def judge_alert(alert: Alert, readings: list[Reading], path: str) -> Condition:
     calls = Health([reading for reading in readings if alert.environment_id in (None, reading.environment_id)]).total
     # Alertmanager takes minutes to end an alert.
     is_outlived = alert.name in ERROR_ALERTS and calls and calls.calls and not calls.failed and not calls.doubt
-    is_urgent = alert.severity in URGENT_SEVERITIES and not is_outlived and not alert.is_silenced
+    is_urgent = alert.is_urgent and not is_outlived
     return Condition(
         Kind.FIRING_ALERT,
         Level.BROKEN if is_urgent else Level.ATTENTION,

@@ -44,7 +44,7 @@ def _judge(subject: str, place: str, postponements: list[Postponement], evidence
     )
     stuck_count = sum(postponement.stuck_seconds >= STUCK_AFTER_S for postponement in postponements)
     if not stuck_count:
-        return promise(State.NOT_KNOWN, "It had to put messages off in the last two minutes")
+        return promise(State.NOT_KNOWN, "Messages were put off in the last two minutes")
     minutes = longest.stuck_seconds // 60
     duration = format_count(minutes, "minute") if minutes else format_count(longest.stuck_seconds, "second")
     cause = CAUSES.get(longest.stuck_on, OTHER_CAUSE)

@@ -1,9 +1,9 @@
 """One statement of a signed record, with what is known about it."""
 
-from dataclasses import KW_ONLY, dataclass
+from dataclasses import KW_ONLY, dataclass, replace
 from datetime import datetime
 from enum import StrEnum
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 
 class State(StrEnum):
@@ -50,6 +50,7 @@ class Promise:
     pointer: str
     """Its place in the record."""
     sentence: str
+    """What was signed. Programs tell promises apart by it, so rows have a `name` that is free to change."""
     state: State
     evidence: str
     step: Step
@@ -57,6 +58,8 @@ class Promise:
     source: str = ""
     observed_at: datetime | None = None
     _: KW_ONLY
+    name: str = ""
+    """The title of its row, if the sentence is too long for that."""
     title: str = ""
     """What is wrong, if the evidence alone doesn't say it. A promise that is not known is only a problem with one."""
     subject: str = ""
@@ -67,6 +70,10 @@ class Promise:
     """Whether its cause is a problem of its own, such as an override."""
     is_installation_wide: bool = False
     """Whether the gap is a connection that all records lack, so that lists say it once."""
+    is_past: bool = False
+    """Whether only earlier failures break it, which nobody can act on now."""
+    released_answer: tuple[State, str] | None = None
+    """The state and evidence that the API has always given, where pages know better."""
 
     def __post_init__(self) -> None:
         if self.state == State.HOLDS and not (self.source and self.observed_at):
@@ -74,4 +81,12 @@ class Promise:
 
     @property
     def is_problem(self) -> bool:
-        return not self.is_listed_elsewhere and (self.state == State.FAILS or bool(self.title))
+        if self.is_listed_elsewhere or self.is_past:
+            return False
+        return self.state == State.FAILS or bool(self.title)
+
+    def for_programs(self) -> Self:
+        if self.released_answer is None:
+            return self
+        state, evidence = self.released_answer
+        return replace(self, state=state, evidence=evidence)

@@ -27,7 +27,8 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
         names.append("retries of messages")
     if not names:
         return
-    promise = partial(Promise, Kind.SETTINGS, "overview", f"Services have loaded the signed {join_words(names)}")
+    sentence = f"Services have loaded the signed {join_words(names)}"
+    promise = partial(Promise, Kind.SETTINGS, "overview", sentence, name="Settings in services")
     details = Step("See the instances", evidence.build_path("live"))
     reported = partial(promise, step=details, source="SDK reports", observed_at=evidence.reported_at)
     running = evidence.uptake.total - counts.get("silent", 0)
@@ -71,14 +72,14 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     elif uncounted := (retried_topics | doubtful_topics) - consumed_names:
         yield reported(State.NOT_KNOWN, f"No consumer reports messages of {format_names(sorted(uncounted))}")
     elif silent_groups := _list_silent_groups(record, evidence):
-        yield reported(State.NOT_KNOWN, f"No running instance reports messages for {format_names(silent_groups)}")
+        yield reported(State.NOT_KNOWN, f"No instance reports messages for {format_names(silent_groups)}")
     elif unseen := sorted((with_settings & applied_by_code) - evidence.called_contracts):
-        yield reported(State.NOT_KNOWN, f"No SDK applies those of {format_names(unseen)}: the service's code has to")
+        yield reported(State.NOT_KNOWN, f"No SDK applies those of {format_names(unseen)}")
     elif unseen := sorted(with_settings - evidence.called_contracts):
-        yield reported(State.NOT_KNOWN, f"No running consumer has counted a call of {format_names(unseen)}")
+        yield reported(State.NOT_KNOWN, f"No instance has called {format_names(unseen)}")
     else:
         silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""
-        yield reported(State.HOLDS, f"{running:,} of {instances}{silent}")
+        yield reported(State.HOLDS, f"{running:,} of {instances}{silent}", name="Services use the signed settings")
 
 
 def _list_silent_groups(record: DesignRecord, evidence: Evidence) -> list[str]:

@@ -6,10 +6,9 @@ from typing import Any
 from django.utils import timezone
 
 from registry.models import sql
-from registry.models.monitoring.alerts import REPEATED_WITHIN
+from registry.models.monitoring.alerts import REPEATED_WITHIN, URGENT_SEVERITIES
 from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.owners import OWNERS
-from registry.services.monitoring.promises import live
 from registry.services.monitoring.waiting_letters import WAITING
 from registry.services.server_readings import QUEUE_READING_LASTS
 from registry.telemetry.current import WINDOW_S
@@ -59,7 +58,7 @@ def list_suspects(team_slugs: list[str], *, only_own: bool, limit: int) -> list[
         only_own=only_own,
         limit=limit,
         stored=max(MAX_STORED, 10 * limit),
-        urgent=list(live.URGENT_SEVERITIES),
+        urgent=list(URGENT_SEVERITIES),
         heard_since=timezone.now() - REPEATED_WITHIN,
         observed_since=timezone.now() - timedelta(seconds=WINDOW_S),
         read_since=timezone.now() - QUEUE_READING_LASTS,

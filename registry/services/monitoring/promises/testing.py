@@ -8,7 +8,7 @@ from registry.design.record import DesignRecord
 from registry.formats.exporters import pact
 from registry.formats.monitoring.synthetic_requests import get_trigger, list_environments
 from registry.models import Environment, ScenarioResult, SyntheticCheck
-from registry.services.live.effective_results import MAX_RESULT_AGE
+from registry.services.live.effective_results import MAX_RESULT_AGE, EffectiveResult
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.support.page_paths import build_path
@@ -23,7 +23,9 @@ def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: dateti
         ]
     for name in dict.fromkeys(names):
         sentence = f"Synthetic check of {name}, {get_trigger(record, slug).lower()}"
-        promise = partial(Promise, Kind.SYNTHETIC_CHECK, "testing.environments", sentence)
+        promise = partial(
+            Promise, Kind.SYNTHETIC_CHECK, "testing.environments", sentence, name=f"Synthetic check of {name}"
+        )
         check = evidence.checks.get(name)
         if check is None:
             path = build_path("synthetic-check", evidence.release.integration.slug, slug, name)
@@ -58,13 +60,13 @@ def _promises_checks(record: DesignRecord, environment: Environment) -> bool:
 
 def judge_check(check: SyntheticCheck, now: datetime) -> tuple[State, str]:
     if check.is_paused:
-        return State.NOT_KNOWN, "Paused, because the live version lacks this contract"
+        return State.NOT_KNOWN, "Paused: not in the live version"
     if check.lacks_credentials:
         return State.NOT_KNOWN, check.detail.removesuffix(".")
     if not check.outcome:
-        return State.NOT_KNOWN, "It hasn't run yet"
+        return State.NOT_KNOWN, "No run yet"
     if not check.has_run_lately(now):
-        return State.NOT_KNOWN, "It hasn't run lately"
+        return State.NOT_KNOWN, "No recent run"
     if check.outcome == SyntheticCheck.Outcome.FAILED:
         return State.FAILS, check.detail.removesuffix(".")
     return State.HOLDS, ""
@@ -89,15 +91,19 @@ def check_results(record: DesignRecord, evidence: Evidence, now: datetime) -> It
         reported = partial(
             promise, source=reporter.name if reporter else "Test results", observed_at=effective.tested_at
         )
-        if effective.result.outcome == ScenarioResult.Outcome.FAILED:
-            yield reported(
-                State.FAILS, effective.result.detail or "The last run failed", details, title=f"A test fails: {title}"
-            )
-        elif not effective.is_current:
-            yield reported(State.NOT_KNOWN, "The design has changed since the last run", report)
-        elif effective.doubt:
-            yield reported(State.NOT_KNOWN, effective.doubt, details)
-        elif effective.is_old(now):
-            yield reported(State.NOT_KNOWN, f"The last run is over {MAX_RESULT_AGE.days} days old", report)
-        else:
-            yield reported(State.HOLDS, "", details)
+        state, text = judge_result(effective, now)
+        needs_run = state == State.NOT_KNOWN and text != effective.doubt
+        problem = f"A test fails: {title}" if state == State.FAILS else ""
+        yield reported(state, text, report if needs_run else details, title=problem)
+
+
+def judge_result(effective: EffectiveResult, now: datetime) -> tuple[State, str]:
+    if effective.result.outcome == ScenarioResult.Outcome.FAILED:
+        return State.FAILS, effective.result.detail or "The last run failed"
+    if not effective.is_current:
+        return State.NOT_KNOWN, "Not run since the design changed"
+    if effective.doubt:
+        return State.NOT_KNOWN, effective.doubt
+    if effective.is_old(now):
+        return State.NOT_KNOWN, f"Not run for over {MAX_RESULT_AGE.days} days"
+    return State.HOLDS, ""

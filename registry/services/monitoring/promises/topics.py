@@ -8,7 +8,7 @@ from registry.brokers import BROKERS
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
-from registry.models import DeadLetterSource
+from registry.models import DeadLetterSource, ObservedTopic
 from registry.services.monitoring.observations.topics import to_broker_topic
 from registry.services.monitoring.promises import queues
 from registry.services.monitoring.promises.evidence import Evidence
@@ -17,6 +17,8 @@ from registry.support.page_paths import build_path
 from registry.telemetry import differences
 
 MAX_TOPIC_AGE = timedelta(minutes=30)
+REFUSED_LOGIN = "refuses the login"
+"""Every kind of broker says it in these words."""
 
 
 def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
@@ -47,20 +49,50 @@ def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
         return read(State.NOT_KNOWN, "The broker hasn't been asked lately")
     if report.exists is None and _is_exchange(topic, evidence):
         # Nobody can close this gap, so it is no problem. The row of the source's queue says if the broker is down.
-        return read(State.NOT_KNOWN, "It is an exchange, which the registry doesn't look up")
+        return read(State.NOT_KNOWN, "Exchanges aren't looked up")
+    if report.exists is None and _has_answered_since(report, evidence):
+        return read(State.NOT_KNOWN, "Not asked since the login works again")
     if report.exists is None:
         return read(State.NOT_KNOWN, report.problem, title=f"The state of {topic.name} isn't known")
     actual, queue = to_broker_topic(report), differences.BrokerTopic(exists=True)
     # Further consumer groups may belong to other records, and the queue has a row of its own.
     if difference := next(differences.compare_topic(topic, actual, queue, actual.consumer_groups or ()), None):
         is_listed = any((entry.kind, entry.subject) == (difference.kind, topic.name) for entry in evidence.differences)
-        title = f"The topic {topic.name} isn't as signed"
-        return read(
-            State.FAILS, f"{difference.title}: {difference.observed}", title=title, is_listed_elsewhere=is_listed
-        )
+        title, text = f"The topic {topic.name} isn't as signed", f"{difference.title}: {difference.observed}"
+        if is_overtaken(topic, difference.kind, evidence):
+            return read(
+                State.NOT_KNOWN, "Consumers began since the broker was asked", released_answer=(State.FAILS, text)
+            )
+        return read(State.FAILS, text, title=title, is_listed_elsewhere=is_listed)
     if unreported := differences.list_unreported(topic, actual, queue):
-        return read(State.NOT_KNOWN, f"It exists, but the broker doesn't report its {join_words(unreported)}")
+        return read(State.NOT_KNOWN, f"Found, but the broker doesn't report {join_words(unreported)}")
     return read(State.HOLDS, "")
+
+
+def is_overtaken(topic: Topic, difference_kind: str, evidence: Evidence) -> bool:
+    """Whether consumers have reported messages since the broker said that the topic or their groups are missing."""
+    report = evidence.topics.get((topic.broker or "", topic.name or ""))
+    if report is None:
+        return False
+    active_groups = set()
+    for consumption in evidence.consumption:
+        if consumption.topic == topic.name and consumption.last_message_at > report.read_at:
+            active_groups.add(consumption.group)
+    if difference_kind == "topic":
+        return bool(active_groups)
+    missing_groups = set(topic.consumer_groups) - set(report.consumer_groups or ())
+    return difference_kind == "consumer_groups" and bool(missing_groups) and missing_groups <= active_groups
+
+
+def _has_answered_since(report: ObservedTopic, evidence: Evidence) -> bool:
+    """Whether the broker refused the login, but one of its queues has been counted since."""
+    if REFUSED_LOGIN not in report.problem:
+        return False
+    for source in evidence.sources:
+        is_newer = source.looked_at is not None and source.looked_at > report.read_at
+        if source.broker_id == report.broker_id and is_newer and not source.trouble:
+            return True
+    return False
 
 
 def _is_exchange(topic: Topic, evidence: Evidence) -> bool:
@@ -87,7 +119,7 @@ def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
         is_own = source.integration_id == evidence.release.integration_id
         return read(condition.state, condition.title, title=condition.title, is_listed_elsewhere=is_own)
     if source.looked_at is None or vars(source)["queue"]["waiting"] is None:
-        return read(State.NOT_KNOWN, "Its messages haven't been counted yet")
+        return read(State.NOT_KNOWN, "Not counted yet")
     return read(State.HOLDS, "")
 
 
