@@ -12,6 +12,8 @@ from console.charts.history_charts import choose_environment
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.integration import subject
+from console.integration.environment_menu import build_menu
+from console.monitoring.signed_alert_rows import SignedAlertRow
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.formats.monitoring import RENDERINGS
@@ -32,15 +34,14 @@ def show_alerts(request: PageRequest, slug: str) -> HttpResponse:
     integration, by = subject.find(slug), get_user(request)
     environments = list(Environment.objects.all())
     environment = choose_environment(request, environments)
-    firing = (
-        Alert.objects.firing().of_environment(environment).filter(integration=integration).select_related("environment")
-    )
+    firing = Alert.objects.firing().of_environment(environment).filter(integration=integration)
     context = subject.build_head_context(integration, by=by, tab="monitoring") | {
         "environment": environment,
-        "environments": environments,
+        "environment_menu": build_menu(integration, environments, environment) if environment else None,
         "firing": shorten(firing, MAX_ALERTS, "alerts"),
         "last_test": AlertTest.objects.filter(integration=integration).select_related("sent_by").order_by("id").last(),
         "may_handle": permissions.may_override(by),
+        "may_connect": permissions.may_manage_catalog(by),
         "renderings": RENDERINGS,
         **(_describe_signed_alerts(integration, environment) if environment else {}),
     }
@@ -59,7 +60,7 @@ def _describe_signed_alerts(integration: Integration, environment: Environment) 
     successors = {party.team_slug for party in parties if party.team_in_record == served.team} - {served.team}
     return {
         "version": served.version,
-        "rows": [(state, is_production and alert_tests.can_be_tested(state)) for state in states],
+        "rows": [SignedAlertRow(state, is_production and alert_tests.can_be_tested(state)) for state in states],
         "reasons": list(
             dict.fromkeys(state.verdict.reason for state in states if state.verdict not in (LOADED, state.input))
         ),

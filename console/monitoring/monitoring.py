@@ -3,6 +3,7 @@
 from typing import Any
 
 from django.conf import settings
+from django.utils import timezone
 
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -14,6 +15,8 @@ from registry.models import Environment, Integration
 from registry.models.monitoring import history
 from registry.services.live import pact_status
 from registry.services.monitoring import badges, designs, prometheus, synthetic_checks, timeline
+from registry.services.monitoring.promises.promise import State
+from registry.services.monitoring.promises.testing import judge_check
 from registry.services.promql import ServerError
 
 COLUMNS = {
@@ -21,7 +24,7 @@ COLUMNS = {
     "failed": ("Of these, failed", ""),
     "p50_ms": ("Latency p50", None),
     "p99_ms": ("Latency p99", None),
-    "budget_percent": ("Error budget left", "%"),
+    "budget_percent": ("Error budget left, 30 days", "%"),
     "open_breakers": ("Open breakers", ""),
     "consumer_lag": ("Consumer lag", ""),
     "dead_letters": ("Dead letters", ""),
@@ -45,7 +48,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
         "integration": integration,
         "pact_problem": pact_status.find_problem(integration),
         "moments": timeline.list_latest(integration),
-        "checks": [target for target in targets if target.check],
+        "checks": [(target, *_describe_check(target)) for target in targets if target.check],
         "unchecked": [target for target in targets if not target.check],
         "outages": synthetic_checks.list_outages(integration),
         "may_keep_checks": permissions.may_manage_checks(get_user(request), integration),
@@ -59,6 +62,19 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
         # This waits for Prometheus, so it is only done on request.
         **(_build_metrics_context(design, environments) if "values" in request.GET else {}),
     }
+
+
+def _describe_check(target: synthetic_checks.CheckTarget) -> tuple[str, str]:
+    """Return the mark and the last result."""
+    assert target.check is not None
+    if not target.is_running:
+        return "unset", "Stopped"
+    if target.is_paused:
+        return "unknown", f"Paused. {target.why_not}"
+    state, evidence = judge_check(target.check, timezone.now())
+    if state == State.HOLDS:
+        return "met", f"Passed in {target.check.duration_ms or 0:,} ms"
+    return "broken" if state == State.FAILS else "unknown", evidence
 
 
 def _build_table(values_by_environment: dict[Environment, history.Figures]) -> dict[str, Any]:

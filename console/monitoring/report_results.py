@@ -5,6 +5,7 @@ import shlex
 from django.conf import settings
 from django.http import HttpResponse
 from django.shortcuts import render
+from django.utils import timezone
 from django.views.decorators.http import require_safe
 
 from console.charts.history_charts import choose_environment
@@ -15,6 +16,8 @@ from registry.access import permissions
 from registry.models import Environment, to_version
 from registry.services.live import effective_results, pact_status, releases
 from registry.services.monitoring import failed_tests
+from registry.services.monitoring.promises.promise import State
+from registry.services.monitoring.promises.testing import judge_result
 
 
 @require_safe
@@ -36,7 +39,7 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
     context = subject.build_head_context(integration, by=get_user(request), tab="monitoring") | {
         "tested_version": revision.version,
         "served_in": environment if release else None,
-        "rows": [(title, results.get(title)) for title in titles],
+        "rows": [(title, results.get(title), *_describe_result(results.get(title))) for title in titles],
         "failed_tests": open_tests,
         "may_dismiss": bool(open_tests) and permissions.is_owner(get_user(request), integration),
         "pact_problem": pact_status.find_problem(integration),
@@ -44,3 +47,13 @@ def show_results(request: PageRequest, slug: str) -> HttpResponse:
         "single_command": f"{shlex.join(command)} \\\n  --scenario {example_title} --passed",
     }
     return render(request, "console/monitoring/report_results.html", context)
+
+
+def _describe_result(effective: effective_results.EffectiveResult | None) -> tuple[str, str]:
+    """Return the mark and a few words."""
+    if effective is None:
+        return "unset", "No result"
+    state, evidence = judge_result(effective, timezone.now())
+    if state == State.NOT_KNOWN:
+        return "unknown", evidence
+    return ("met", "Passed") if state == State.HOLDS else ("attention", "Failed")

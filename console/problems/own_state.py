@@ -20,7 +20,8 @@ from registry.services.operations.self_check import State
 
 CHECKS_OF_PROBLEMS = ("pool", "valkey", "worker", "beat", "deliveries", "backup", "backup_client", "host_names")
 """A page that is being drawn needn't ask whether PostgreSQL answers."""
-ORDER = (State.DOWN, State.PROBLEM, State.UNKNOWN, State.OK)
+MARKS = {State.DOWN: "broken", State.PROBLEM: "attention", State.UNKNOWN: "unknown", State.OK: "met"}
+"""The worst first."""
 
 
 def list_rows() -> Iterator[Row]:
@@ -44,8 +45,9 @@ def _build_row(part: str, level: Level, title: str, detail: str, path: str) -> R
 def show_self_check(request: PageRequest) -> HttpResponse:
     permissions.require_self_check_reader(get_user(request))
     rows = [(self_check.CHECKS[name].label, result) for name, results in self_check.run().items() for result in results]
-    rows.sort(key=lambda row: ORDER.index(row[1].state))
+    rows.sort(key=lambda row: list(MARKS).index(row[1].state))
     problem_count = sum(result.state in (State.PROBLEM, State.DOWN) for _, result in rows)
     unknown_count = sum(result.state is State.UNKNOWN for _, result in rows)
-    context = {"rows": rows, "problem_count": problem_count, "unknown_count": unknown_count}
+    marked_rows = [(MARKS[result.state], label, result) for label, result in rows]
+    context = {"rows": marked_rows, "problem_count": problem_count, "unknown_count": unknown_count}
     return render(request, "console/problems/self_check.html", context)

@@ -36,7 +36,8 @@ def read_page(monitoring, oncall):
 
 
 def find_breaker_row(page):
-    return re.findall(r"IntegrationCircuitOpen Critical (.*?) Error rate above", page)[0]
+    state = "(?:Loaded|Outdated|No input|Not (?:set up|known|loaded|delivered))"
+    return re.findall(rf"({state}: Open circuit breaker.*?) {state}: Error rate above", page)[0]
 
 
 def check_release(environment):
@@ -49,20 +50,20 @@ def check_release(environment):
 def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     monitoring, read_page, report_breaker, production, ada, oncall, settings
 ):
-    assert "Not known" in find_breaker_row(read_page())
+    assert "Not set up" in find_breaker_row(read_page())
     monitoring.connect(production, ada)
     assert "Not loaded" in find_breaker_row(read_page())
     assert monitoring.sync() == 0
     wait_for(lambda: "No input" in find_breaker_row(read_page()))
     assert "Send a test alert" in find_breaker_row(read_page())
     report_breaker("closed")
-    wait_for(lambda: "Loaded Goes to webhook https://example.com/checkout" in find_breaker_row(read_page()))
+    wait_for(lambda: "Goes to webhook https://example.com/checkout" in find_breaker_row(read_page()))
 
     browser, url = browsing.sign_in(oncall), f"{ALERTS}test/?alert={BREAKER}"
     page = browser.get(url)
     assert "The test alert goes to webhook https://example.com/checkout" in browsing.text(page)
     browser.post(url, browsing.form(page))
-    wait_for(lambda: monitoring.notifications and "It reached Alertmanager" in read_page())
+    wait_for(lambda: monitoring.notifications and "The test reached Alertmanager" in read_page())
     [test] = monitoring.notifications
     assert (test.receiver, test.summary) == ("checkout", "Test alert of Orders to payments: nothing is broken")
     assert not Alert.objects.exists() and Event.objects.filter(kind="alert.tested").count() == 1
@@ -76,7 +77,7 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
 
     monitoring.silence(integration=SLUG)
     page = read_page()
-    assert re.search(r"in Production\.[^.]*\.? Silenced until", page) and "Goes to" not in page
+    assert page.index("Silenced until") < page.index("Signed alerts") and "Goes to" not in page
     assert "End it in Alertmanager" in page
     report_breaker("closed")
     wait_for(lambda: "Firing" not in read_page())

@@ -38,6 +38,8 @@ def build_title(rule_name: str, summary: str) -> str:
 
 def shorten_summary(rule_name: str, summary: str) -> str:
     """Remove the integration and the environment, which the registry's own rules add for pagers."""
+    if summary == rule_name:
+        return ""
     own_summary = _OWN_SUMMARY.fullmatch(summary)
     if rule_name not in TITLES or not own_summary:
         return summary

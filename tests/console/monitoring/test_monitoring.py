@@ -43,7 +43,7 @@ def test_rejected_calls_count_as_failed(approved: Integration, catalog: Catalog,
             rejected=10,
         )
     part = text(sign_in(ann).get(PAGE))
-    assert "Environment Calls in the last hour Of these, failed Staging 100 25 The error budget" in part
+    assert "Environment Calls in the last hour Of these, failed Staging 100 25 Nothing is measured" in part
     assert "Nothing is measured in Local and Production." in part
 
 

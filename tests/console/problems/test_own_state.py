@@ -29,10 +29,10 @@ def test_a_silent_beat_is_broken_now_for_administrators_only(ada, ann):
 
 
 def test_the_page_counts_problems_and_what_was_not_checked(ada):
-    assert "No check found a problem, but 2 had no result." in text(sign_in(ada).get("/problems/self-check/"))
+    assert "Self-check 2 not known" in text(sign_in(ada).get("/problems/self-check/"))
     cache.set(heartbeats.BEAT, time.time() - 310)
     page = text(sign_in(ada).get("/problems/self-check/"))
-    assert "The registry has 1 problem." in page
+    assert "Self-check 1 problem" in page
     assert page.index("No beat process has reported") < page.index("PostgreSQL")
 
 

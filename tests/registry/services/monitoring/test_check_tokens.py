@@ -150,7 +150,8 @@ def test_refused_credentials_are_not_known_and_told_once(check, pipeline, secret
     assert notice.title.startswith("Check can't sign in")
     assert reason in notice.text
     assert "expired" not in notice.text
-    assert f"Not known {check.detail}" in text(sign_in(cora).get(notice.url))
+    page = text(sign_in(cora).get(notice.url))
+    assert f"Not known: {CONTRACT} in Production {check.detail.removesuffix('.')}" in page
     assert not Event.objects.filter(kind="check.failed").exists()
     assert pipeline.read_gate("synthetic_checks") == "not_checked"
     assert pipeline.read_gate("synthetic_checks", require_results="true") == "failed"

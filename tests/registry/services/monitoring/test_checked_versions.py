@@ -141,7 +141,7 @@ def test_a_paused_check_can_be_stopped(pipeline, provider, approved, production,
     else:
         client, stop_url = sign_in(ada), reverse("synthetic-check-stop", args=[approved.slug, "production", CONTRACT])
         page = client.get(reverse("integration", args=[approved.slug]), {"show": "checks"}, follow=True)
-        assert "Paused payments-api isn't live in Production." in text(page)
+        assert "Paused. payments-api isn't live in Production." in text(page)
         assert stop_url in page.text
         client.post(stop_url)
     roll_back(production, zoe)

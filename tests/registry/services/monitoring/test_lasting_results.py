@@ -131,5 +131,5 @@ def test_the_page_shows_the_served_version_and_its_commands(pipeline, approved, 
     assert f"{PAID} Passed" in page
     assert f"--version 1.0 \\ --scenario '{FAILS}' --passed" in page
     page = text(client.get(url, {"environment": "staging"}))
-    assert "on an earlier version" in page
+    assert "Not run since the design changed" in page
     assert "--version" not in page

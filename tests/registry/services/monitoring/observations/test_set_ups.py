@@ -304,7 +304,8 @@ def test_a_figure_can_be_checked_and_a_name_taken_out(observe, prometheus, ann, 
     browser, url = sign_in(ann), reverse("observed-calls", query=Observation.objects.get(kind="errors").query)
     with django_assert_max_num_queries(15):
         page = browser.get(url)
-    assert "700 calls in 7 minutes of traffic" in text(page) and f"{PROVIDER} from server_address" in text(page)
+    assert "in 7 minutes of traffic, within the last 7 days Counted 700 calls" in text(page)
+    assert f"{PROVIDER} from server_address" in text(page)
     query = page.context["parts"][0]["queries"]["Failed"]
     [series] = httpx.post(f"{prometheus}/api/v1/query", data={"query": query, "time": NOW_S}).json()["data"]["result"]
     assert round(60 * float(series["value"][1])) == 10
