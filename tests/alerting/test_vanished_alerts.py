@@ -40,6 +40,7 @@ def test_only_an_end_that_prometheus_saw_is_an_end(monitoring, report_breaker, p
     stopped_at = timezone.now()
     wait_for(lambda: count_firing() == 0)
     vanished, ended = Alert.objects.filter(name="IntegrationCircuitOpen")
+    assert vanished.vanished_at and vanished.ended_at
     assert vanished.vanished_at < stopped_at < vanished.ended_at and ended.vanished_at is None
     assert read(ENDED).count("last heard of") == read(TIMELINE).count("last heard of") == 1
 

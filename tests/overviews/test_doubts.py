@@ -37,7 +37,8 @@ def production(catalog):
 
 @pytest.fixture
 def wait(monkeypatch):
-    read_clock, waits = timezone.now, []
+    read_clock = timezone.now
+    waits: list[timedelta] = []
     monkeypatch.setattr(timezone, "now", lambda: read_clock() + sum(waits, timedelta()))
     return lambda minutes: waits.append(timedelta(minutes=minutes))
 

@@ -24,7 +24,7 @@ from registry.outgoing.probes.tokens import Issuer
 LOOPBACK = (ip_network("127.0.0.0/8"),)
 
 
-class Tenant(RequestValidator):
+class Tenant(RequestValidator):  # type: ignore[misc]
     """Accepts every client, and logs each token that it issues."""
 
     def __init__(self):
@@ -145,7 +145,7 @@ def test_a_new_token_that_is_refused_fails_the_check(run, tenant):
 
 
 def start_grpc(tenant, stack):
-    class Health(health.HealthServicer):
+    class Health(health.HealthServicer):  # type: ignore[misc]
         def Check(self, request, context):
             if dict(context.invocation_metadata())["authorization"] not in tenant.valid:
                 context.abort(grpc.StatusCode.UNAUTHENTICATED, "")
@@ -160,10 +160,13 @@ def start_grpc(tenant, stack):
 
 
 def start_websocket(tenant, stack):
+    def wait_for_close(connection):
+        list(connection)
+
     def authorize(connection, request):
         return None if request.headers["Authorization"] in tenant.valid else connection.respond(403, "")
 
-    server = stack.enter_context(serve(list, "127.0.0.1", 0, process_request=authorize))
+    server = stack.enter_context(serve(wait_for_close, "127.0.0.1", 0, process_request=authorize))
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return server.socket.getsockname()[1]
 
