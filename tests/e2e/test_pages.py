@@ -78,7 +78,7 @@ def test_chosen_theme_overrides_the_system_theme(
     page.locator("summary[aria-label*='menu']").click()
     page.get_by_role("button", name="Dark theme").click()
     expect(page.locator("html")).to_have_attribute("data-theme", "dark")
-    assert page.evaluate("getComputedStyle(document.body).backgroundColor") == "rgb(16, 18, 21)"
+    assert page.evaluate("getComputedStyle(document.body).backgroundColor") == "rgb(12, 14, 17)"
     page.emulate_media(media="print")
     assert page.evaluate("getComputedStyle(document.body).backgroundColor") == "rgb(255, 255, 255)"
 
