@@ -71,6 +71,7 @@ document.addEventListener("keydown", (event) => {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "Escape") {
     for (const menu of queryAll("details.menu[open]")) {
+      if (menu.contains(document.activeElement)) menu.querySelector("summary").focus();
       menu.removeAttribute("open");
     }
     return;
@@ -206,10 +207,28 @@ if (matchMedia("(max-width: 64rem)").matches)
 
 // The banner renews the parts that show the current reading, except in a hidden page and where someone works.
 document.addEventListener("htmx:beforeRequest", (event) => {
-  if (event.target.id === "banner" && (document.hidden || event.target.matches(":has(.menu[open])")))
-    event.preventDefault();
+  if (event.target.id === "banner" && document.hidden) event.preventDefault();
 });
-document.addEventListener("htmx:oobBeforeSwap", (event) => {
-  const isInUse = ":is(#comparison, #answer, #promise-list):has(details[open]), #comparison:has(:focus)";
-  if (event.detail.target.matches(`${isInUse}, #concerns:has(:focus-visible)`)) event.detail.shouldSwap = false;
+document.addEventListener("htmx:oobBeforeSwap", ({ detail }) => {
+  const isInUse = ":has(.menu[open]), #comparison:has(details[open], :focus)";
+  if (detail.target.matches(isInUse)) detail.shouldSwap = false;
+  if (detail.target.matches("#promise-list:has(.fold[open])")) {
+    detail.fragment.querySelector(".fold")?.setAttribute("open", "");
+  }
 });
+document.addEventListener("htmx:beforeSwap", ({ detail }) => {
+  if (!detail.requestConfig.elt.matches("#banner, #board[hx-select]")) return;
+  if (detail.target.matches(":has(.menu[open])")) detail.shouldSwap = false;
+  else keepFocus();
+});
+
+// htmx only gives the focus back to elements that have an ID.
+function keepFocus() {
+  const part = document.activeElement.closest("#banner, #answer, #promise-list, #board, #problems-head");
+  if (!part) return;
+  const listControls = () => queryAll(`#${part.id} :is(a, summary)`);
+  const index = listControls().indexOf(document.activeElement);
+  setTimeout(() => {
+    if (document.activeElement === document.body) listControls()[index]?.focus({ preventScroll: true });
+  });
+}

@@ -4,12 +4,14 @@
 const hasTypedText = (board) =>
   [...board.querySelectorAll("textarea")].some((textarea) => textarea.value !== textarea.defaultValue);
 
-const hasFocus = (board) => board.contains(document.activeElement) || document.activeElement.closest("#problems-head");
+// A menu's button keeps the focus after the menu is closed, which mustn't stop the updates of an outage.
+const hasFocus = (board) =>
+  board.contains(document.activeElement) && !document.activeElement.matches(".outage summary");
 
 document.addEventListener("htmx:beforeRequest", (event) => {
   const board = event.target;
   if (!board.matches("[data-refreshes]")) return;
   const isUsed = hasFocus(board) || !getSelection().isCollapsed || hasTypedText(board);
-  const isUnfolded = board.querySelector("details[data-folded][open]") || document.querySelector("main .menu[open]");
+  const isUnfolded = board.querySelector("details[data-folded][open]") || board.querySelector(".menu[open]");
   if (document.hidden || isUsed || isUnfolded) event.preventDefault();
 });

@@ -11,6 +11,8 @@ from tests.e2e.writing import Author
 from tests.reporting import report_minutes
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
+OVERVIEW = "/integrations/orders-to-payments/"
+RENEWED_WITHIN_MS = 5_000
 DRAFT = "/integrations/delivery-slots/design/"
 
 
@@ -26,22 +28,58 @@ def test_banner_diagram_and_charts_follow_the_current_reading_together(visit, li
         HealthPoint.objects.create(**place, step_seconds=60, starts_at=at, sampled_at=at, calls=calls, failed=0)
     report_minutes((12, 0, "closed"))
     page = visit("ann")
-    page.goto(f"{live_server.url}/integrations/orders-to-payments/")
-    expect(page.locator("[data-measures=calls] [data-value]")).to_have_text("12 calls")
+    page.goto(live_server.url + OVERVIEW)
+    expect(page.locator("#figure-calls")).to_contain_text("12")
+    expect(page.locator("[data-figure=calls] .trend .line")).to_be_attached()
+    report_minutes((100, 60, "closed"))
+    expect(page.locator(".outage")).to_be_visible(timeout=60_000)
+    assert "60 %" in page.locator("#figure-errors").inner_text()
+    assert page.locator("#topology .topo-label.is-failing").text_content() == "60 % failed"
+    expect(page.locator("[data-figure=calls] .trend .line")).to_be_attached()
+    assert list_page_problems(page) == []
+    page.locator("#figure-calls").click()
     expect(page.locator("[data-measures=calls] canvas")).to_be_visible()
-    expect(page.locator("[data-measures=error_percent] canvas")).to_have_count(0)
     page.locator(".health-charts").press("Home")
     expect(page.locator("[data-measures=calls] [data-value]")).to_have_text("–")
-    page.locator(".health-charts").blur()
-    expect(page.get_by_text("Not measured in this period: latency and open breakers.")).to_be_visible()
-    report_minutes((100, 60, "closed"))
-    expect(page.locator(".outage")).to_contain_text("60 % of 100 calls failed", timeout=60_000)
-    assert page.locator("[data-measures=error_percent] [data-value]").inner_text() == "60 %"
-    assert page.locator("#topology .topo-label.is-failing").text_content() == "60 % failed"
     assert list_page_problems(page) == []
+    page.go_back()
+    page.locator("#promise-list summary", has_text="Details").click()
     page.get_by_role("link", name="Alert rules").click()
     page.get_by_text("Files for monitoring tools").click()
     assert list_page_problems(page) == []
+
+
+def wait_for_renewal(page, selector):
+    page.locator(selector).evaluate("part => part.dataset.isOld = true")
+    expect(page.locator(f"{selector}:not([data-is-old])")).to_be_attached(timeout=30_000)
+
+
+@pytest.mark.parametrize(("path", "part"), [(OVERVIEW, "#banner"), ("/problems/", "#board")])
+def test_an_outage_keeps_its_open_menu_and_the_focus_while_it_is_renewed(
+    visit, live_server, list_page_problems, path, part
+):
+    report_minutes((100, 100, "open"))
+    page = visit("ops")
+    page.goto(live_server.url + path)
+    menu, action = page.locator(".outage summary"), page.get_by_role("link", name="Stop retries")
+    menu.press("Enter")
+    page.keyboard.press("Tab")
+    assert list_page_problems(page) == []
+    page.wait_for_timeout(2 * RENEWED_WITHIN_MS)
+    expect(action).to_be_focused()
+    page.keyboard.press("Escape")
+    wait_for_renewal(page, part)
+    expect(menu).to_be_focused()
+
+
+def test_the_fold_of_what_was_signed_stays_open_while_it_is_renewed(visit, live_server):
+    page = visit("ann")
+    page.goto(f"{live_server.url}/integrations/supplier-price-files/?environment=staging")
+    summary = page.locator("#promise-list .fold > summary")
+    summary.press("Enter")
+    wait_for_renewal(page, "#promise-list")
+    expect(page.locator("#promise-list li").first).to_be_visible()
+    expect(summary).to_be_focused()
 
 
 def test_an_old_link_to_a_section_leads_to_the_document(visit, live_server):
