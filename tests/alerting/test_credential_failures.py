@@ -111,7 +111,7 @@ def test_it_is_not_merged_with_another_caller_of_the_provider(report, ann, sign,
         ({"failures": 100, "credential_failures": 60}, PROVIDER, [": 60 for lack of credentials", "returned errors"]),
         ({"failures": 100, "credential_failures": 80, "timeouts": 20}, PROVIDER, [": 80 for lack of", "timeout"]),
         ({"failures": 61, "credential_failures": 60}, CREDENTIALS, [": 60 for lack of credentials"]),
-        ({"failures": 40, "credential_failures": 500}, CREDENTIALS, ["40 failures", ": 40 for lack of"]),
+        ({"failures": 40, "credential_failures": 500}, CREDENTIALS, ["40 recent failures: 40 for lack of"]),
     ],
 )
 def test_a_mix_names_the_provider_only_if_the_sent_calls_fail_too(report, oncall, counts, title, sentences):

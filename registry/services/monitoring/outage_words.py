@@ -49,7 +49,7 @@ def describe_unsent_calls(caller: Caller) -> str:
         reasons.append(f"{reading.credential_failures:,} for lack of credentials")
     if not reasons:
         return ""
-    return f"{format_count(reading.failed, 'failure')} since {reading.starts_at:%H:%M} UTC: {', '.join(reasons)}"
+    return f"{format_count(reading.failed, 'recent failure')}: {', '.join(reasons)}"
 
 
 def describe_breaker(caller: Caller) -> str:

@@ -97,9 +97,7 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
 def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     service.run(minutes, "open", bad=20, rejected=220)
     browser = sign_in(oncall)
-    assert re.search(
-        f"{240 * minutes:.0f} failures since .* UTC: {220 * minutes:.0f} blocked", text(browser.get(OVERVIEW))
-    )
+    assert re.search(f"{240 * minutes:.0f} recent failures: {220 * minutes:.0f} blocked", text(browser.get(OVERVIEW)))
     browser.post(f"{LIVE}stop-retries/", {"reason": "Down"})
     before = f"In the minute to {service.now:%H:%M}:00: 100 % of 240 calls failed."
     assert "It is too early to see the effect." in text(browser.get(LIVE))

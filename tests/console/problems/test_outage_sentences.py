@@ -120,7 +120,7 @@ def test_only_instances_that_differ_are_named(fleet):
 
 def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
     page = fleet.run(1, errors=(5, 5, 5, 5), rejected=15, breaker="open")
-    assert re.search("80 failures since .* UTC: 60 blocked", page)
+    assert "80 recent failures: 60 blocked" in page
     fleet.act("Close the breaker", reason="Most calls work")
     assert get_settings()["circuit_breaker"]["forced"] == "closed"
 
