@@ -1,6 +1,7 @@
 """Template tags and filters that format states, times, durations and code."""
 
 import functools
+import re
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any
@@ -170,8 +171,8 @@ def event_label(kind: str) -> str:
 @register.filter
 def contact(address: str) -> SafeString:
     """Link the e-mail addresses and URLs of a contact, and keep each of its parts on one line."""
-    parts = [(SafeString(urlize(part, nofollow=True, autoescape=True)),) for part in address.split(", ")]
-    return format_html_join(", ", '<span class="contact">{}</span>', parts)
+    parts = [(SafeString(urlize(part, nofollow=True, autoescape=True)),) for part in re.split("(?<=,) ", address)]
+    return format_html_join(" ", '<span class="contact">{}</span>', parts)
 
 
 @register.filter

@@ -4,7 +4,7 @@
 (() => {
   const REFRESH_MS = 15000;
   const MARK_STYLES = { release: ["--ink-faint", []], override: ["--warn-line", []], alert: ["--bad", [2, 3]] };
-  const [PLOT_HEIGHT, TEXT_HEIGHT] = [84, 20];
+  const [PLOT_HEIGHT, TEXT_HEIGHT] = [104, 20];
   // A service level that is more than this many times the highest value would flatten the curve.
   const MAX_LEVEL_FACTOR = 2.5;
   const WHOLE_STEPS = [...Array(12).keys()].flatMap((power) => [1, 2, 5].map((step) => step * 10 ** power));
