@@ -18,6 +18,7 @@ from tests.alerting import versions
 from tests.alerting.servers import OWN_FILE, TEAMS, wait_for
 from tests.alerting.versions import BREAKER, SLUG, Design
 from tests.console import browsing
+from tests.console.marks import read
 
 pytestmark = pytest.mark.faults
 
@@ -28,11 +29,11 @@ ALERTS = f"/integrations/{SLUG}/alerts/"
 def read_page(monitoring, oncall):
     browser = browsing.sign_in(oncall)
 
-    def read(path=ALERTS):
+    def read_text(path=ALERTS):
         monitoring.read()
         return browsing.text(browser.get(path))
 
-    return read
+    return read_text
 
 
 def find_breaker_row(page):
@@ -72,6 +73,10 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     report_breaker("open")
     wait_for(lambda: monitoring.list_teams() == {"checkout"} and check_release(production) == "failed")
     assert monitoring.notifications[-1].group != test.group
+    for path in ("/problems/", f"/integrations/{SLUG}/"):
+        page = browser.get(path)
+        assert read(page, ".outage-alerts") == ["1 fires and goes to webhook https://example.com/checkout"]
+        assert not read(page, ".outage-paging")
     settings.PROMETHEUS_URL = monitoring.urls["prometheus"]
     assert prometheus.fetch_current_values(SLUG, [BREAKER, "unknown"]) == {(BREAKER, "production"): 1}
 
@@ -79,6 +84,8 @@ def test_a_signed_alert_is_loaded_tested_fired_silenced_and_ended(
     page = read_page()
     assert page.index("Silenced until") < page.index("Signed alerts") and "Goes to" not in page
     assert "End it in Alertmanager" in page
+    page = browser.get("/problems/")
+    assert (read(page, ".outage-alerts"), read(page, ".outage-paging")) == (["1 fires"], ["Alerts are silenced"])
     report_breaker("closed")
     wait_for(lambda: "Firing" not in read_page())
     assert (check_release(production), Alert.objects.count(), monitoring.list_teams("resolved")) == ("passed", 1, set())

@@ -1,0 +1,206 @@
+"""The overview's figures and its badge are judged by the calls that the test's own service made."""
+
+from bisect import bisect_left
+from collections import Counter
+from datetime import timedelta
+
+import pytest
+from django.utils import timezone
+
+from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.services.live.instances import Counters
+from registry.services.monitoring import sampling
+from tests import landscape
+from tests.console.browsing import sign_in
+from tests.console.marks import Figure, read, read_figures, read_rows, select
+from tests.reporting import SLUG, send_report
+
+OVERVIEW = f"/integrations/{SLUG}/"
+LEVELS = {"availability_percent": 99, "error_rate_percent": 1, "latency_p99_ms": 500}
+
+
+class Service:
+    """Reports once a minute, and moves the clock."""
+
+    def __init__(self, browser):
+        self.browser = browser
+        self.now = self.started_at = timezone.now().replace(second=0) + timedelta(minutes=1)
+        self.totals: Counter[tuple[str, str, str | int]] = Counter()
+
+    def run(
+        self,
+        good=0,
+        failed=0,
+        refused=0,
+        blocked=0,
+        *,
+        duration_ms=40,
+        environment="production",
+        contracts=("payments-api",),
+        counts_refusals=True,
+    ):
+        self.now += timedelta(minutes=1)
+        sent = good + failed + refused
+        counts = {"calls": sent, "failures": failed, "refused": refused, "rejected": blocked}
+        counters = {}
+        for contract in contracts:
+            for name, count in counts.items():
+                self.totals[environment, contract, name] += count
+            self.totals[environment, contract, bisect_left(LATENCY_BUCKETS_MS, duration_ms)] += sent
+            totals = {name: self.totals[environment, contract, name] for name in counts}
+            if not counts_refusals:
+                del totals["refused"]
+            latency = tuple(self.totals[environment, contract, index] for index in range(len(LATENCY_BUCKETS_MS) + 2))
+            counters[contract] = Counters(**totals, latency=latency)
+        send_report(started_at=self.started_at, environment=environment, counters=counters)
+        sampling.sample()
+
+    def read_figures(self, environment="production"):
+        return read_figures(self.browser.get(OVERVIEW, {"environment": environment}))
+
+    def read_badge(self, environment="production"):
+        return read(self.browser.get(OVERVIEW, {"environment": environment}), "#current-status .is-good")
+
+
+@pytest.fixture
+def design_document():
+    return landscape.build_document(sla=LEVELS)
+
+
+@pytest.fixture
+def service(approved, mallory, monkeypatch):
+    service = Service(sign_in(mallory))
+    monkeypatch.setattr(timezone, "now", lambda: service.now)
+    return service
+
+
+@pytest.mark.quick
+def test_each_figure_stands_beside_its_signed_level(service):
+    for _ in range(7):
+        service.run(good=996, failed=4)
+    figures = service.read_figures()
+    assert list(figures) == ["calls", "errors", "latency", "budget"]
+    assert int(figures["calls"].value.replace(",", "")) == pytest.approx(1_000, rel=0.25)
+    assert figures["errors"] == Figure("0.4 %", "", "signed: 1 %")
+    assert figures["latency"] == Figure("≤ 50 ms", "", "signed: 500 ms")
+    assert figures["budget"] == Figure("60 %", "", "signed: 99 % available")
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "errors", "refused"),
+    [
+        ({"good": 970, "failed": 30}, Figure("3 %", "attention", "signed: 1 %"), None),
+        ({"good": 500, "failed": 100, "blocked": 400}, Figure("50 %", "broken", "signed: 1 % · 400 blocked"), None),
+        ({"good": 930, "refused": 70}, Figure("0 %", "", "signed: 1 %"), Figure("70", "", "")),
+        ({"refused": 1_000}, Figure("0 %", "", "signed: 1 %"), Figure("1,000", "broken", "")),
+        ({"good": 1_000, "counts_refusals": False}, Figure("0 %", "", "signed: 1 % · refusals not known"), None),
+    ],
+    ids=["failed", "blocked", "some refused", "all refused", "older SDK"],
+)
+def test_failed_blocked_and_refused_calls_are_told_apart(service, outcomes, errors, refused):
+    service.run(**outcomes)
+    figures = service.read_figures()
+    assert (figures["errors"], figures.get("refused")) == (errors, refused)
+
+
+@pytest.mark.parametrize(
+    ("duration_ms", "value", "mark"),
+    [
+        (300, "≤ 500 ms", ""),
+        (501, "> 500 ms", "attention"),
+        (3_000, "> 2.5 s", "attention"),
+        (40_000, "> 30 s", "attention"),
+    ],
+)
+def test_the_latency_is_the_bound_that_answers_for_the_signed_level(service, duration_ms, value, mark):
+    service.run(good=100, duration_ms=duration_ms)
+    assert service.read_figures()["latency"][:2] == (value, mark)
+
+
+def test_the_budget_remembers_what_the_other_figures_have_forgotten(service):
+    service.run(good=800, failed=200)
+    for _ in range(7):
+        service.run(good=1_000)
+    figures = service.read_figures()
+    assert (figures["errors"][:2], figures["budget"][:2]) == (("0 %", ""), ("Used up", "attention"))
+    assert service.read_badge() == []
+    met_count, _, total, _ = read(service.browser.get(OVERVIEW), "#promise-list header .meta")[0].split()
+    assert int(met_count) < int(total)
+
+
+def test_figures_of_a_service_that_stopped_reporting_are_not_known(service):
+    service.run(good=1_000)
+    service.now += timedelta(minutes=10)
+    figures = service.read_figures()
+    assert {figures[name].value for name in ("calls", "errors", "latency")} == {"Not known"}
+    assert service.read_badge() == []
+
+
+def test_the_page_follows_the_chosen_environment(service):
+    service.run(good=1_000, environment="staging")
+    assert (service.read_badge(), service.read_badge("staging")) == ([], ["Calls work in Staging"])
+    service.run(good=2_000)
+    service.run(good=800, failed=200, environment="staging")
+    assert (service.read_badge(), service.read_badge("staging")) == (["Calls work"], [])
+    assert [service.read_figures(slug)["errors"].value for slug in ("production", "staging")] == ["0 %", "10 %"]
+
+
+def test_calls_that_are_slower_than_signed_get_no_badge(service):
+    service.run(good=1_000, duration_ms=3_000)
+    assert service.read_badge() == []
+
+
+@pytest.mark.quick
+def test_with_nothing_connected_there_is_one_step_the_levels_and_the_signers(approved, mallory, cora, paul):
+    page = sign_in(mallory).get(OVERVIEW)
+    [step] = select(page, "#answer a")
+    assert step["href"].startswith(f"{OVERVIEW}live/connect/") and not select(page, "[data-figure]")
+    assert read(page, "#answer .large") == ["99 %", "1 %", "500 ms"]
+    signers = " ".join(read_rows(page, "met"))
+    assert cora.name in signers and paul.name in signers and mallory.name not in signers
+    assert not select(page, "#current-status .is-good")
+
+
+class TestWithoutSignedLevels:
+    """No level can withhold the badge here, so each case rests on the calls alone."""
+
+    @pytest.fixture
+    def design_document(self):
+        return landscape.build_document(sla={})
+
+    @pytest.mark.parametrize(
+        ("outcomes", "badge"),
+        [
+            ({"good": 100}, ["Calls work"]),
+            ({"good": 99, "failed": 1}, ["Calls work"]),
+            ({}, []),
+            ({"good": 1, "failed": 2}, []),
+            ({"good": 50, "refused": 50}, []),
+            ({"good": 100, "counts_refusals": False}, []),
+        ],
+        ids=["good", "one failure", "idle", "too few for a problem", "half refused", "older SDK"],
+    )
+    def test_calls_only_work_if_that_was_counted(self, service, outcomes, badge):
+        service.run(**outcomes)
+        assert service.read_badge() == badge
+
+
+class TestTwoContracts:
+    @pytest.fixture
+    def design_document(self, protocol):
+        document = landscape.build_document(sla={})
+        second = document["contracts"][0] | {"name": "refunds", "protocol": protocol}
+        if protocol == "websocket":
+            second |= {"operations": [], "errors": [], "policy": {}, "definition": {"frames": [{"name": "refund"}]}}
+        document["contracts"].append(second)
+        return document
+
+    @pytest.mark.parametrize("protocol", ["rest", "websocket"])
+    def test_one_contract_does_not_speak_for_the_other(self, service):
+        service.run(good=100)
+        assert service.read_badge() == []
+
+    @pytest.mark.parametrize("protocol", ["rest"])
+    def test_the_calls_of_both_are_added(self, service):
+        service.run(good=20, contracts=["payments-api", "refunds"])
+        assert (service.read_badge(), service.read_figures()["calls"].value) == (["Calls work"], "40")
