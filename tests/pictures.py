@@ -40,7 +40,7 @@ class Picture:
 OUTAGE = Picture("problems", "ops", "/problems/")
 HEALTHY = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
-    Picture("charts", "ann", f"{PAYMENTS}/?period=month#health", height=630),
+    Picture("charts", "ann", f"{PAYMENTS}/monitoring/charts/?period=month", height=860),
     Picture("map", "ann", "/landscape/", height=1_040),
     Picture("system", "ann", "/systems/order-service/"),
     Picture("editor", "ann", "/integrations/delivery-slots/design/", value="overview.impact_if_down"),
@@ -135,7 +135,7 @@ def follow_first_steps(page: Page) -> None:
 def take_outage(page: Page) -> None:
     page.goto("/demo/")
     page.get_by_role("button", name="Fails with 500").click()
-    page.wait_for_timeout(45_000)
+    page.wait_for_timeout(100_000)  # until its alerts fire
     take(page, OUTAGE)
     page.goto("/demo/")
     page.get_by_role("form", name="Payment service").get_by_role("button", name="Works").click()

@@ -48,6 +48,7 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
         expect(page.get_by_text("Saved.")).to_be_visible()
         telemetry.run_worker(shapes.NOW)
     use("link", "Problems")
+    use("link", "Differences from designs")
     use("link", "Without a design")
     expect(page.locator("[name=selected]")).to_have_count(23)
     check_url = page.get_by_role("link", name="Check order to mail").get_attribute("href")

@@ -46,13 +46,14 @@ def break_provider(page: Page) -> None:
     expect(overview.locator(".outage")).to_have_count(0)
     page.get_by_role("button", name="Fails with 500").click()
     expect(page.locator("#demo-payments")).to_contain_text("Not sent: the breaker is open", timeout=PATIENCE_MS)
-    expect(overview.locator(".outage")).to_contain_text("The breaker is open", timeout=PATIENCE_MS)
+    expect(overview.locator(".outage")).to_contain_text("Open in", timeout=PATIENCE_MS)
     expect(overview.locator("#topology .is-breaker.is-failing")).to_be_visible()
     overview.close()
     page.get_by_role("link", name="Orders to payments").click()
 
 
 def stop_retries(page: Page) -> None:
+    page.locator(".outage summary").click()
     page.locator(".outage").get_by_role("link", name="Stop retries").click()
     page.get_by_label("Reason").fill("The payment service is down")
     page.get_by_role("button", name="Stop retries").click()

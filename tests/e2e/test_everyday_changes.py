@@ -99,6 +99,7 @@ def test_the_banner_of_an_outage_stops_retries(visit: Callable[..., Page]) -> No
     )
     sampling.sample()
     effort = Effort(page)
+    page.locator(".outage summary").click()
     page.locator(".outage").get_by_role("link", name="Stop retries").click()
     page.keyboard.type("The bank is down")
     page.get_by_role("button", name="Stop retries").click()

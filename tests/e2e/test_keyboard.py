@@ -62,7 +62,7 @@ def test_palette_opens_pages_and_runs_page_actions(visit):
 def test_chart_is_keyboard_readable_and_palette_works_without_waiting(visit):
     page = visit("ops")
     page.goto("/problems/")
-    page.get_by_role("link", name="Open the queue").press("Enter")
+    page.get_by_role("link", name="dead letters in").first.press("Enter")
     page.locator("a[href*='/causes/']", has_text="UnknownTenantException").first.click()
     page.wait_for_url(re.compile("/causes/"))
     page.locator(".chart").focus()

@@ -35,6 +35,9 @@ def test_an_outage_and_its_first_action_fit_the_first_screen(live_server, phone,
     for name, path in (("problems", "/problems/"), ("banner", f"/integrations/{SLUG}/")):
         phone.goto(live_server.url + path)
         picture(phone, f"outage-{name}")
+        menu = phone.locator(".outage summary")
+        expect(menu).to_be_in_viewport(ratio=1)
+        menu.click()
         expect(phone.get_by_role("link", name="Wait longer")).to_be_in_viewport(ratio=1)
     phone.get_by_role("link", name="Wait longer").click()
     phone.get_by_label("Seconds to wait").fill("4")
