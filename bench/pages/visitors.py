@@ -12,9 +12,33 @@ from tempfile import mkdtemp
 from bench.deployment import Deployment, deploy
 from server.places import PROJECT
 
-RELEASE_0_7 = "db38265"
 WARM_UP_ROUNDS = 5
 Visit = Callable[[str], float]
+OPEN_PAGES = """
+import logging, sys, time
+from django.db import connection
+from django.test import Client
+from registry.models import Integration, Person
+logging.disable(logging.INFO)
+client = Client(headers={"Host": "127.0.0.1"})
+client.force_login(Person.objects.get(username="ann"))
+def find_base(state):
+    return "/integrations/" + Integration.objects.filter(current__state=state).order_by("slug")[0].slug
+def read_clock():
+    with open(f"/proc/{connection.connection.info.backend_pid}/schedstat") as counter:
+        return time.process_time() + int(counter.read().split()[0]) / 1e9
+def measure(url, depth):
+    # Python allocates its stack in chunks. Calls that cross a chunk's end are slow, and middleware moves that end.
+    if depth:
+        return measure(url, depth - 1)
+    started = read_clock()
+    assert client.get(url).status_code == 200, url
+    return read_clock() - started
+bases = {"draft": find_base("draft"), "review": find_base("in_review")}
+for turn, url in enumerate(sys.stdin):
+    print(measure(url.strip().format(**bases), turn * 53 % 139), flush=True)
+"""
+"""The script of a visitor that opens each path as Ann."""
 
 
 @contextmanager

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from bench import goals, machine
 from bench.deployment import deploy
-from bench.pages.visitors import measure_in_turns, start_visitor
+from bench.pages.visitors import OPEN_PAGES, measure_in_turns, start_visitor
 from server.places import PROJECT
 
 GOAL = 1.1
@@ -28,30 +28,6 @@ PAGES = {
     "account": "/account/",
     "audit log": "/trail/",
 }
-MEASURE = """
-import logging, sys, time
-from django.db import connection
-from django.test import Client
-from registry.models import Integration, Person
-logging.disable(logging.INFO)
-client = Client(headers={"Host": "127.0.0.1"})
-client.force_login(Person.objects.get(username="ann"))
-def find_base(state):
-    return "/integrations/" + Integration.objects.filter(current__state=state).order_by("slug")[0].slug
-def read_clock():
-    with open(f"/proc/{connection.connection.info.backend_pid}/schedstat") as counter:
-        return time.process_time() + int(counter.read().split()[0]) / 1e9
-def measure(url, depth):
-    # Python allocates its stack in chunks. Calls that cross a chunk's end are slow, and middleware moves that end.
-    if depth:
-        return measure(url, depth - 1)
-    started = read_clock()
-    assert client.get(url).status_code == 200, url
-    return read_clock() - started
-bases = {"draft": find_base("draft"), "review": find_base("in_review")}
-for turn, url in enumerate(sys.stdin):
-    print(measure(url.strip().format(**bases), turn * 53 % 139), flush=True)
-"""
 TEXT_COUNT = 10
 SWITCH_OFF = """
 from django.conf import settings
@@ -77,8 +53,8 @@ def compare(rounds: int) -> dict[str, list[float]]:
     with deploy() as site:
         site.fill(PROJECT)
         with (
-            start_visitor(site, SWITCH_OFF + MEASURE) as visit_plain,
-            start_visitor(site, MEASURE) as visit,
+            start_visitor(site, SWITCH_OFF + OPEN_PAGES) as visit_plain,
+            start_visitor(site, OPEN_PAGES) as visit,
         ):
             for withholds in (False, True):
                 if withholds:
