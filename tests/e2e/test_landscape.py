@@ -190,7 +190,7 @@ def test_a_large_company_answers_on_the_first_screen(live_server, context, appro
         assert violations(page) == []
         page.set_viewport_size({"width": 320, "height": 900})
         assert page.evaluate("document.documentElement.scrollWidth") == 320
-    page.goto(f"{live_server.url}/problems/")
+    page.goto(f"{live_server.url}/problems/?source=tidy")
     page.get_by_role("link", name="Conflicts between designs").click()
     expect(page.get_by_role("link", name="Retries multiply on the way to Payment Service", exact=True)).to_have_count(1)
     assert violations(page) == []

@@ -225,7 +225,9 @@ def test_a_punctual_file_shows_on_the_page_of_its_team(clearing, ann):
     clearing.go_to(1, 3)
     clearing.report()
     storing.refresh()
-    assert "In time" in text(sign_in(ann).get("/teams/alpha-team/"))
+    for path in ("/teams/alpha-team/", "/systems/alpha/", "/landscape/", "/landscape/?selected=alpha"):
+        page = text(sign_in(ann).get(path))
+        assert "In time" in page and "a minute" not in page
     clearing.go_to(2, 5)
     assert "In time" not in text(sign_in(ann).get("/teams/alpha-team/"))
 
