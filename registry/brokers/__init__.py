@@ -14,6 +14,7 @@ from .base import (
     Headers,
     IdKind,
     ListedQueue,
+    LoginRefused,
     MessageBatch,
     Mode,
     NoSuchQueue,

@@ -84,6 +84,10 @@ class Unreachable(BrokerError):
     """The broker can't be reached, or the connection was lost."""
 
 
+class LoginRefused(Unreachable):
+    """The broker doesn't accept the registry's credentials."""
+
+
 class PermissionMissing(Unreachable):
     """The broker responds, but ignores a request that the registry's user may not make."""
 

@@ -39,6 +39,7 @@ from .base import (
     Headers,
     ListedQueue,
     LogBroker,
+    LoginRefused,
     NoSuchQueue,
     OutgoingMessage,
     PeekResult,
@@ -372,7 +373,7 @@ class Kafka(LogBroker, Broker):
             else:
                 return topics
             if cause.code() == KafkaError._AUTHENTICATION:
-                raise Unreachable(f"Kafka refuses the login: {cause.str()}")
+                raise LoginRefused(f"Kafka refuses the login: {cause.str()}")
             if _is_tls_error(cause):
                 raise Unreachable(f"The TLS connection to Kafka fails: {cause.str()}")
         raise Unreachable(f"Kafka is not responding: {cause.str()}")

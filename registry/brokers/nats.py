@@ -30,6 +30,7 @@ from .base import (
     Headers,
     ListedQueue,
     LogBroker,
+    LoginRefused,
     NoSuchQueue,
     OutgoingMessage,
     PeekResult,
@@ -279,7 +280,7 @@ class JetStream(LogBroker, Broker):
             if "permissions violation" in last_reason.lower():
                 raise PermissionMissing(f"The registry's NATS user lacks a permission: {last_reason}") from None
             if "authorization violation" in reason.lower():
-                raise Unreachable(f"NATS refuses the login: {reason}") from None
+                raise LoginRefused(f"NATS refuses the login: {reason}") from None
             raise Unreachable(f"NATS is not responding: {reason or type(error).__name__}") from None
 
     async def _call_api(self, what: str, stream: str, **words: Any) -> Any:

@@ -39,6 +39,7 @@ from .base import (
     BrokerMessage,
     Depth,
     Headers,
+    LoginRefused,
     MessageBatch,
     NoSuchQueue,
     OutgoingMessage,
@@ -119,7 +120,7 @@ class RabbitMQ(Broker):
             self.connection.sock.settimeout(TIMEOUT_S)
         except (AccessRefused, NotAllowed) as error:
             self.connection.collect()
-            raise Unreachable(f"RabbitMQ refuses the login: {_describe_error(error)}") from None
+            raise LoginRefused(f"RabbitMQ refuses the login: {_describe_error(error)}") from None
         except (AMQPError, OSError) as error:
             raise Unreachable(f"RabbitMQ is not responding: {_describe_error(error)}") from None
 

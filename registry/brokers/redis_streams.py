@@ -26,6 +26,7 @@ from .base import (
     Depth,
     ListedQueue,
     LogBroker,
+    LoginRefused,
     NoSuchQueue,
     OutgoingMessage,
     PeekResult,
@@ -239,7 +240,7 @@ class RedisStreams(LogBroker, Broker):
         try:
             return command(*args, **kwargs)
         except redis.AuthenticationError as error:
-            raise Unreachable(f"Redis refuses the login: {error}") from None
+            raise LoginRefused(f"Redis refuses the login: {error}") from None
         except (redis.ConnectionError, redis.TimeoutError) as connection_error:
             raise Unreachable(f"Redis is not responding: {connection_error}") from None
         except MovedError as error:

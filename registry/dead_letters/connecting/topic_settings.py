@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
 
-from registry.brokers import BROKERS, BrokerError, NoSuchQueue, Unreachable
+from registry.brokers import BROKERS, BrokerError, LoginRefused, NoSuchQueue, Unreachable
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, IndexedTopic, Observation, ObservedTopic
 from registry.services.validation import truncate
@@ -17,7 +17,6 @@ log = logging.getLogger(__name__)
 MAX_AGE = timedelta(minutes=10)
 MAX_AGE_IF_WRONG = timedelta(seconds=30)
 """Someone may be repairing it, and waits for the page to agree."""
-NOT_LOOKED_UP = "It may be an exchange or a subject, which isn't looked up."
 MAX_RUN_S = 30
 NEVER = datetime.min.replace(tzinfo=UTC)
 
@@ -34,16 +33,16 @@ def read_due(broker_id: int) -> None:
     read_times = {name: stored_times.get(name, NEVER) for name in kinds}
     wrong_names = _list_wrong_names(broker)
     deadline = time.monotonic() + MAX_RUN_S
-    outage = ""
+    outage = cause = ""
     for name, read_at in sorted(read_times.items(), key=lambda entry: entry[1]):
         if time.monotonic() > deadline:
             break
         if read_at > timezone.now() - (MAX_AGE_IF_WRONG if name in wrong_names else MAX_AGE):
             continue
-        topic = ObservedTopic(broker=broker, name=name, problem=outage, read_at=timezone.now())
+        topic = ObservedTopic(broker=broker, name=name, problem=outage, cause=cause, read_at=timezone.now())
         if not outage and not _ask(broker, topic, kinds[name]):
-            outage = topic.problem
-        columns = ("exists", "partitions", "retention_ms", "consumer_groups", "problem", "read_at")
+            outage, cause = topic.problem, topic.cause
+        columns = ("exists", "partitions", "retention_ms", "consumer_groups", "problem", "cause", "read_at")
         ObservedTopic.objects.bulk_create(
             [topic], update_conflicts=True, unique_fields=("broker", "name"), update_fields=columns
         )
@@ -52,7 +51,7 @@ def read_due(broker_id: int) -> None:
 def _list_wrong_names(broker: Broker) -> set[str]:
     """Return the topics that were missing, couldn't be asked about, or differ from a design."""
     unconfirmed = ObservedTopic.objects.filter(broker=broker).exclude(exists=True)
-    names = set(unconfirmed.exclude(problem__endswith=NOT_LOOKED_UP).values_list("name", flat=True))
+    names = set(unconfirmed.exclude(cause=ObservedTopic.Cause.NOT_LOOKED_UP).values_list("name", flat=True))
     differences = Observation.objects.unaccepted().filter(state=Observation.State.DIFFERENT, consumer="")
     return names | set(differences.filter(environment=broker.environment_id).values_list("subject", flat=True))
 
@@ -86,9 +85,12 @@ def _ask(broker: Broker, topic: ObservedTopic, kind: str) -> bool:
         if kind == "queue" or BROKERS[broker.kind].has_plain_topics:
             topic.exists = False
         else:
-            topic.problem = truncate(f"{error} {NOT_LOOKED_UP}", 500)
+            topic.problem = truncate(f"{error} It may be an exchange or a subject, which isn't looked up.", 500)
+            topic.cause = ObservedTopic.Cause.NOT_LOOKED_UP
     except BrokerError as error:
         topic.problem = truncate(str(error), 500)
+        if isinstance(error, LoginRefused):
+            topic.cause = ObservedTopic.Cause.LOGIN_REFUSED
         return not isinstance(error, Unreachable)
     except Exception as error:
         error_type, location = locate_error(error)

@@ -128,6 +128,10 @@ class LeftOutCalls(models.Model):
 class ObservedTopic(models.Model):
     """A topic or queue as its broker describes it. Values that the broker doesn't report are null."""
 
+    class Cause(models.TextChoices):
+        LOGIN_REFUSED = "login_refused"
+        NOT_LOOKED_UP = "not_looked_up"
+
     broker = models.ForeignKey(Broker, on_delete=models.CASCADE, related_name="+", db_index=False)
     name = models.CharField(max_length=MAX_NAME_LENGTH)
     exists = models.BooleanField(null=True)
@@ -136,6 +140,8 @@ class ObservedTopic(models.Model):
     """-1 if messages don't expire."""
     consumer_groups = models.JSONField(null=True)
     problem = models.CharField(max_length=500, blank=True)
+    cause = models.CharField(max_length=20, choices=Cause, blank=True, default="", db_default="")
+    """Of the problem. Empty for any other cause."""
     read_at = models.DateTimeField()
 
     class Meta:

@@ -17,8 +17,6 @@ from registry.support.page_paths import build_path
 from registry.telemetry import differences
 
 MAX_TOPIC_AGE = timedelta(minutes=30)
-REFUSED_LOGIN = "refuses the login"
-"""Every kind of broker says it in these words."""
 
 
 def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
@@ -86,7 +84,7 @@ def is_overtaken(topic: Topic, difference_kind: str, evidence: Evidence) -> bool
 
 def _has_answered_since(report: ObservedTopic, evidence: Evidence) -> bool:
     """Whether the broker refused the login, but one of its queues has been counted since."""
-    if REFUSED_LOGIN not in report.problem:
+    if report.cause != ObservedTopic.Cause.LOGIN_REFUSED:
         return False
     for source in evidence.sources:
         is_newer = source.looked_at is not None and source.looked_at > report.read_at
