@@ -14,7 +14,6 @@ from registry.design.record.durations import format_ms
 from registry.design.record.sla import ServiceLevels
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
-from registry.models.monitoring.health_points import HealthPoint
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.telemetry.current import FEW_CALLS, SDK, UNCOUNTED_ANSWERS, Doubt, Reading
 
@@ -155,8 +154,7 @@ def _compute_budget(evidence: Evidence, reading: Reading | None, sla: ServiceLev
         return replace(figure, doubt=reading.reason)
     if month is None or not month.month_calls:
         return replace(figure, doubt="No call was counted in the last day.")
-    point = HealthPoint(month_calls=month.month_calls, month_failed=month.month_failed, is_uncertain=month.is_uncertain)
-    percent = point.compute_budget_left(allowed_share)
+    percent = month.compute_budget_left(allowed_share)
     if percent is None:
         return replace(figure, doubt="Calls may have failed without being counted.")
     if percent < 0:

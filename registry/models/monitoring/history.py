@@ -166,6 +166,12 @@ class Achievement:
     last_day: Calls | None
     counted_since: datetime
 
+    def compute_budget_left(self, allowed_share: Decimal) -> int | None:
+        month = HealthPoint(
+            month_calls=self.month_calls, month_failed=self.month_failed, is_uncertain=self.is_uncertain
+        )
+        return month.compute_budget_left(allowed_share)
+
 
 _ENDS = """
     WITH point AS NOT MATERIALIZED (
