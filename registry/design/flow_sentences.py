@@ -45,8 +45,8 @@ def describe_flows(routes: Iterable[Route]) -> list[FlowSentence]:
     for (source, verb, through, protocol), names in targets.items():
         protocols[_write(source, verb, names, through)].append(protocol)
     sentences = []
-    for text, names in protocols.items():
-        sentences.append(FlowSentence(text, ", ".join(sorted(filter(None, names), key=str.casefold))))
+    for text, protocol_names in protocols.items():
+        sentences.append(FlowSentence(text, ", ".join(sorted(filter(None, protocol_names), key=str.casefold))))
     return sorted(sentences, key=lambda sentence: (sentence.protocols in (EVENTS, SAGA), sentence.text.casefold()))
 
 

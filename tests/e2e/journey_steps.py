@@ -28,7 +28,8 @@ def fetch(url: str, token: str, **headers: str) -> tuple[int, dict[str, str], by
 def issue_token(page: Page) -> str:
     """Ivy creates a token for the order service in production, which is shown once."""
     page.goto("/account/")
-    form = page.get_by_role("region", name="New service token")
+    page.locator("summary", has_text="New service token").click()
+    form = page.locator("#service")
     form.get_by_label("Name").fill("Order service")
     form.get_by_label("System").select_option(label="Order service")
     form.get_by_label("Environment").select_option(label="Production")

@@ -22,7 +22,7 @@ from tests.alerting import versions
 from tests.alerting.versions import SLUG, Design
 from tests.console.browsing import sign_in, text
 from tests.overviews.places import read_agreed
-from tests.registry.dead_letters.brokers.test_restarts import run_valkey
+from tests.registry.dead_letters.brokers.servers import run_valkey
 from tests.reporting import send_report
 from tests.telemetry import Calls, observe
 
@@ -121,7 +121,7 @@ def topic(approved, production, ann, sign, tmp_path):
     revision = versions.approve(
         Design().build_document() | {"topics": [signed | {"consumer_groups": ["billing"]}]}, ann, sign
     )
-    with run_valkey(tmp_path) as (url, _), redis.Redis.from_url(url) as streams:
+    with run_valkey(tmp_path) as url, redis.Redis.from_url(url) as streams:
         broker = letters.create_broker(production, slug="streams", url=url)
         letters.create_source(revision.integration, broker, topic=name, place=f"{name}.dead")
         for place in (name, f"{name}.dead"):

@@ -104,6 +104,8 @@ class Judge:
             current_part = overview.partition("The settings against the measured calls")[0]
             # The signed availability is judged over 30 days, and says so.
             current_part = re.sub(r"[\d.]+ % (available|failed in 30 days|failed since)", "", current_part)
+            # What was signed is no measurement.
+            current_part = re.sub(r"signed: [\d.]+ %|In 30 days, [\d.]+ % of calls may fail", "", current_part)
             assert set(re.findall(r"[\d.]+ %", current_part)) == set(re.findall(r"[\d.]+ %", sentence))
 
     def list_possible_problems(self):

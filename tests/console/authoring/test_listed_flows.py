@@ -83,5 +83,6 @@ def test_all_pages_have_the_same_words(catalog, ann, sections, expected):
     for path in ("/integrations/", "/integrations/one/", f"/systems/{ORDERS}/", "/teams/payments/"):
         assert expected in text(browser.get(path)), path
     assert expected in text(browser.get("/landscape/", {"selected": ORDERS}))
+    assert integration.current is not None
     [connection] = list_connections(DocumentView(integration.current.record))
     assert connection.sentence.startswith(expected)

@@ -238,8 +238,8 @@ def test_line_and_panel_show_the_live_state_in_production(
     monkeypatch.setattr(timezone, "now", lambda: now)
     report_minutes(newest, until=now - timedelta(seconds=age_seconds))
     page = BeautifulSoup(by_ann.get(PAGE).content, "lxml")
-    assert page.select_one("[data-line] g")["class"] == [f"is-{level}"]
-    assert page.select_one("[data-place=payment-service] g")["class"] == [f"is-{level}"]
+    assert page.select("[data-line] g")[0]["class"] == [f"is-{level}"]
+    assert page.select("[data-place=payment-service] g")[0]["class"] == [f"is-{level}"]
     assert words in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
     staging = BeautifulSoup(by_ann.get(PAGE, {"environment": "staging"}).content, "lxml")
     assert [status.text for status in staging.select(".map-status")] == ["Not measured"] * 2

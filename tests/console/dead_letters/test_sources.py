@@ -127,7 +127,7 @@ def test_broker_list_shows_usage_but_never_credentials(approved: Integration, br
             page = client.get(reverse("connections"))
     assert "Orders to payments" in text(page)
     assert "BROKER_HIDDEN" not in page.content.decode()
-    assert "By reference" in text(page)
+    assert "Credentials by reference" in text(page)
     for address in (reverse("broker-new"), reverse("broker-edit", args=[broker.pk])):
         assert client.get(address).status_code == client.post(address, {"act": "try", "place": "x"}).status_code == 403
 

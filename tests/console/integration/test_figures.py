@@ -3,6 +3,7 @@
 from bisect import bisect_left
 from collections import Counter
 from datetime import timedelta
+from typing import Any
 
 import pytest
 from django.utils import timezone
@@ -47,7 +48,7 @@ class Service:
             for name, count in counts.items():
                 self.totals[environment, contract, name] += count
             self.totals[environment, contract, bisect_left(LATENCY_BUCKETS_MS, duration_ms)] += sent
-            totals = {name: self.totals[environment, contract, name] for name in counts}
+            totals: dict[str, Any] = {name: self.totals[environment, contract, name] for name in counts}
             if not counts_refusals:
                 del totals["refused"]
             latency = tuple(self.totals[environment, contract, index] for index in range(len(LATENCY_BUCKETS_MS) + 2))

@@ -22,6 +22,7 @@ from typing import Any
 
 import pytest
 
+from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from server.launching.processes import Process, kill_group, read_last_lines, spawn, stop, stop_all
 from tests import tools
@@ -234,6 +235,15 @@ def run_nats(home: Path, *extra_args: str) -> Iterator[str]:
     command = [str(binary), "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", str(home), *extra_args]
     with run_server(command, home / "nats.log", is_ready=make_port_check(port)):
         yield f"nats://127.0.0.1:{port}"
+
+
+@contextmanager
+def run_valkey(home: Path) -> Iterator[str]:
+    """Run a Valkey server that keeps its data over a restart, and yield its URL."""
+    port = find_free_port()
+    command = [str(find_valkey_server()), "--port", str(port), "--bind", "127.0.0.1", "--dir", str(home)]
+    with run_server([*command, "--appendonly", "yes"], home / "valkey.log", is_ready=make_port_check(port)):
+        yield f"redis://127.0.0.1:{port}/0"
 
 
 @contextmanager

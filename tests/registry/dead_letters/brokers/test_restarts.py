@@ -12,8 +12,6 @@ from django.db import connection
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.content import payloads
 from registry.models import Environment
-from server.launching.embedded import find_valkey_server
-from server.launching.ports import find_free_port
 from tests import letters
 from tests.faults.redrive.world import PERSIST_DELAY_S
 from tests.registry.dead_letters.brokers import servers, worlds
@@ -48,10 +46,8 @@ def run_kafka(home):
 
 @contextmanager
 def run_valkey(home):
-    port, log = find_free_port(), home / "valkey.log"
-    command = [str(find_valkey_server()), "--port", str(port), "--bind", "127.0.0.1", "--dir", str(home)]
-    with servers.run_server([*command, "--appendonly", "yes"], log, is_ready=servers.make_port_check(port)):
-        yield f"redis://127.0.0.1:{port}/0", servers.RESTARTS[log]
+    with servers.run_valkey(home) as url:
+        yield url, servers.RESTARTS[home / "valkey.log"]
 
 
 BROKERS = {
