@@ -33,7 +33,7 @@ def render_flows(rows: list[list[str]], *, separator: str = " <br>", max_lines: 
 
 
 def render_sentence(sentence: FlowSentence) -> SafeString:
-    return SafeString(f'{escape(sentence.text)} <span class="meta">{escape(sentence.protocols)}</span>')
+    return SafeString(f'{escape(sentence.text)} <span class="meta protocols">{escape(sentence.protocols)}</span>')
 
 
 def _build_route(link: Link) -> Route:
