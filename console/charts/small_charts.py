@@ -46,16 +46,6 @@ def draw_ages(levels: Sequence[Level]) -> SafeString | str:
     return _add_axes(_draw(description, LEVEL_HOURS, bars), top=_format_age(peak), start="3 days ago")
 
 
-def draw_day(counts: Sequence[int | None]) -> SafeString | str:
-    """Draw a number of messages by hour for a day, or return an empty string if it was never counted."""
-    measured = [count for count in counts if count is not None]
-    if not measured:
-        return ""
-    peak = max(measured)
-    description = f"Went from {measured[0]:,} to {measured[-1]:,} in the last day, with a peak of {peak:,}"
-    return _draw(description, len(counts), _build_hourly_bars(counts, peak))
-
-
 def draw_share(count: int, maximum: int) -> SafeString:
     """Draw a horizontal bar next to a number. Screen readers skip the bar and read the number."""
     return format_html(

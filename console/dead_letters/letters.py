@@ -2,27 +2,19 @@
 
 from typing import Any
 
-from django.db.models import Case, When
-from django.db.models.functions import Coalesce
 from django.http import HttpResponse
 from django.http.response import HttpResponseBase
 from django.shortcuts import get_object_or_404, render
 
-from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters import letters_export
 from console.dead_letters.letter_filters import LetterFilters
+from console.dead_letters.source_rows import build_source_rows
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import trends
 from registry.dead_letters.redrives.route import Clause, Route
-from registry.models import (
-    DeadLetter,
-    DeadLetterSource,
-    Person,
-    count_capped,
-)
-from registry.models.dead_letters.letters import select_duplicates, select_undecided
+from registry.models import DeadLetter, DeadLetterSource, Person
+from registry.services.monitoring.queue_counts import WAITS_SINCE
 from registry.support.shortening import shorten
 
 MAX_SOURCES = 200
@@ -30,21 +22,13 @@ MAX_COUNT = 1_000
 
 
 def dead_letters(request: PageRequest) -> HttpResponse:
-    """List all sources, those with the oldest messages first."""
+    """List all queues, those that need a person first."""
     get_user(request)
-    queryset = select_sources().annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
-    queryset = queryset.annotate(duplicates=count_capped(select_duplicates(), up_to=MAX_COUNT))
-    # A log keeps the messages that were dealt with, so its own oldest one says nothing.
-    waits_since = Case(
-        When(mode=DeadLetterSource.Mode.CURSOR, then="open_since"), default=Coalesce("oldest_at", "open_since")
-    )
-    rows = shorten(queryset.order_by(waits_since.asc(nulls_last=True), "pk"), MAX_SOURCES, "sources")
+    oldest_first = select_sources().order_by(WAITS_SINCE.asc(nulls_last=True), "-trouble", "place", "pk")
+    rows = build_source_rows(shorten(oldest_first, MAX_SOURCES, "queues"))
     context = {
-        "sources": rows,
-        "charts": {
-            key: small_charts.draw_day(counts) for key, counts in trends.load_depths(row.pk for row in rows).items()
-        },
-        "counted_up_to": MAX_COUNT,
+        "urgent_queues": [row for row in rows if row.is_urgent],
+        "calm_queues": [row for row in rows if not row.is_urgent],
     }
     return render(request, "console/dead_letters/sources.html", context)
 

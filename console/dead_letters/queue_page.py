@@ -40,6 +40,7 @@ from registry.models import (
     count_capped,
 )
 from registry.models.dead_letters.letters import IS_POSSIBLE_DUPLICATE, select_undecided
+from registry.services.monitoring import queue_states
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
 
@@ -101,6 +102,7 @@ def _describe_source(source: DeadLetterSource) -> dict[str, Any]:
     redrives = source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")
     return {
         "source": source,
+        "queue_state": queue_states.load(source),
         "latest": source.letters.only("source", "died_at", "harvested_at").first(),
         "duplicate_count": source.letters.filter(IS_POSSIBLE_DUPLICATE).count(),
         "risk": reading_modes.describe_risk(source, source.mode),

@@ -8,6 +8,7 @@ from typing import Any
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
@@ -16,6 +17,7 @@ from console.current_user import get_user
 from console.dead_letters import mask_warnings
 from console.dead_letters.forms import EditSourceForm, SourceForm
 from console.dead_letters.retry_dialog import get_dialog_url
+from console.dead_letters.source_rows import build_source_rows
 from console.forms import edit_pages
 from console.forms.common import add_form_errors, get_form_status
 from console.forms.form_pages import FormData
@@ -57,12 +59,14 @@ def sources(request: PageRequest, slug: str) -> HttpResponse:
     causes = DeadLetterGroup.objects.filter(source__integration=integration, open_letters__gt=0)
     causes = causes.select_related("source__broker__environment").order_by("-open_letters", "pk")
     causes = causes.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT))
+    may_keep = permissions.may_manage_sources(by, integration)
     context = subject.build_head_context(integration, by=by, tab="dead-letters") | {
         "causes": shorten(causes, MAX_CAUSES, "causes"),
-        "sources": queryset.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT)),
+        "sources": build_source_rows(list(queryset)),
         "counted_up_to": MAX_COUNT,
         "proposed": _list_proposals(integration),
-        "may_keep": permissions.may_manage_sources(by, integration),
+        "may_keep": may_keep,
+        "add_url": reverse("source-new", args=[slug]) if may_keep and integration.in_force else "",
     }
     return render(request, "console/dead_letters/sources/of_integration.html", context)
 

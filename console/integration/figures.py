@@ -15,6 +15,7 @@ from registry.design.record.sla import ServiceLevels
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
 from registry.services.monitoring.promises.evidence import Evidence
+from registry.services.monitoring.queue_states import Count, QueueState
 from registry.telemetry.current import FEW_CALLS, SDK, UNCOUNTED_ANSWERS, Doubt, Reading
 
 NOT_KNOWN = "Not known"
@@ -43,7 +44,7 @@ class Figure:
         return next(iter(CHARTS[self.name].lines)) if self.name in CHARTS else ""
 
 
-def list_figures(evidence: Evidence, record: DesignRecord, health: Health, dead_letters: int | None) -> list[Figure]:
+def list_figures(evidence: Evidence, record: DesignRecord, health: Health, queues: list[QueueState]) -> list[Figure]:
     """Return what is measured or should be. `record` is the version that the environment serves."""
     expected = list_expected(record)
     figures: list[Figure] = []
@@ -51,12 +52,24 @@ def list_figures(evidence: Evidence, record: DesignRecord, health: Health, dead_
         figures += _list_call_figures(evidence, record, health)
     if "lag" in expected:
         figures.append(_count_lag(evidence))
-    if "letters" in expected or dead_letters is not None:
-        figure = Figure(name="letters", label="Dead letters", doubt=NO_BROKER)
-        if dead_letters is not None:
-            figure = replace(figure, value=f"{dead_letters:,}", unit="waiting", doubt="")
-        figures.append(figure)
+    if "letters" in expected or queues:
+        figures.append(_count_dead_letters(queues))
     return figures
+
+
+def _count_dead_letters(queues: list[QueueState]) -> Figure:
+    figure = Figure(name="letters", label="Dead letters", doubt=NO_BROKER)
+    if not queues:
+        return figure
+    notes: list[str] = []
+    for queue in queues:
+        notes += [note for note in queue.list_notes() if note not in notes]
+    figure = replace(figure, detail=" · ".join(notes))
+    waiting = sum((queue.waiting for queue in queues), Count())
+    doubts = [f"{queue.doubt_text}." for queue in queues if queue.doubt]
+    if doubts and not waiting:
+        return replace(figure, doubt=" ".join(doubts))
+    return replace(figure, value=str(waiting), unit="waiting", doubt="")
 
 
 def list_signed_levels(sla: ServiceLevels) -> list[tuple[str, str]]:

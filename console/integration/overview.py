@@ -30,6 +30,7 @@ from registry.services.monitoring.promises.evidence import Evidence, load_eviden
 from registry.services.monitoring.promises.listing import list_conditions, list_visible
 from registry.services.monitoring.promises.promise import Promise
 from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
+from registry.services.monitoring.queue_states import QueueState
 from registry.services.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
@@ -60,13 +61,13 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     if environment and not environment.is_production:
         readings += situation.readings
     health = Health([reading for reading in readings if environment and reading.environment_id == environment.pk])
-    waiting_by_queue = _count_dead_letters(situation, environment)
+    queues = [queue for queue in situation.queues if environment and queue.environment_id == environment.pk]
     approved_record = narrow_to_environment(evidence.record, evidence.environment.slug) if evidence else revision.record
     live_record = _apply_override(approved_record, evidence)
     contacts = _list_live_contacts(integration, environment, revision)
     live_state = LiveState(
         {reading.contract: (reading.open_breakers, reading.breakers) for reading in health.readings},
-        waiting_by_queue,
+        _count_dead_letters(queues),
         {reading.contract: reading.label for reading in health.readings if reading.is_broken},
         stopped_retries=_list_retrying(approved_record) - _list_retrying(live_record),
     )
@@ -97,11 +98,10 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
             "list_releases": lambda: _list_latest_releases(integration, environment),
         }
     if evidence:
-        dead_letters = sum(waiting_by_queue.values()) if waiting_by_queue else None
         context |= {
             "served_version": evidence.release.revision.version,
             "reading": health.headline,
-            "list_figures": lambda: figures.list_figures(evidence, approved_record, health, dead_letters),
+            "list_figures": lambda: figures.list_figures(evidence, approved_record, health, queues),
             "signed_levels": figures.list_signed_levels(approved_record.sla),
             "signatures": SignOff.objects.filter(
                 review__revision=evidence.release.revision_id, review__state=Review.State.APPROVED, voided_at=None
@@ -124,12 +124,9 @@ def _load_situation(
     return Situation(row, {evidence.environment.pk: list_conditions(evidence, promises)} if evidence else {})
 
 
-def _count_dead_letters(situation: Situation, environment: Environment | None) -> dict[str, int]:
-    counts = {}
-    for queue in situation.facts["queues"]:
-        if environment and queue["environment_id"] == environment.pk and queue["waiting"] is not None:
-            counts[queue["place"]] = queue["waiting"]
-    return counts
+def _count_dead_letters(queues: list[QueueState]) -> dict[str, int]:
+    """The picture draws 0 as healthy, so it gets none for a queue that may hold something."""
+    return {queue.place: queue.waiting.number for queue in queues if queue.waiting or queue.mark == "met"}
 
 
 def _lacks_timeout(record: DesignRecord) -> bool:

@@ -4,7 +4,6 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any
 
-from django.utils import timezone
 from django.utils.text import Truncator
 
 from console.forms.form_pages import Link
@@ -12,11 +11,12 @@ from registry.design.quantities.plurals import join_words
 from registry.models import DeadLetterSource, Environment, Integration
 from registry.models.monitoring.health import ALL_ENVIRONMENTS
 from registry.models.monitoring.owners import load_owners
-from registry.services.monitoring import outages
+from registry.services.monitoring import outages, queue_states
 from registry.services.monitoring.promises.condition import Condition
-from registry.services.monitoring.promises.queues import QUEUE, judge_queue
+from registry.services.monitoring.promises.queues import judge_queue
 from registry.services.monitoring.promises.situation import Situation, select_situation
 from registry.services.monitoring.promises.suspects import list_suspects
+from registry.services.monitoring.queue_counts import QUEUE
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten, widen
 from registry.telemetry.current import Reading
@@ -115,12 +115,12 @@ class Board:
 
     def _add_team_queues(self, keys: list[int]) -> None:
         sources = DeadLetterSource.objects.filter(pk__in=keys).order_by("pk")
-        for queue, team_slug, team_name in sources.values_list(QUEUE, "team__slug", "team__name"):
-            if queue and (problem := judge_queue(queue, timezone.now())):
-                environment = self.environments[queue["environment_id"]]
-                row = Row(
-                    queue["place"], problem.step.path, [problem], {team_slug: team_name}, None, [environment.name]
-                )
+        for counts, team_slug, team_name in sources.values_list(QUEUE, "team__slug", "team__name"):
+            queue = queue_states.parse(counts)
+            if problems := judge_queue(queue):
+                environment = self.environments[queue.environment_id]
+                row = Row(queue.place, queue.path, problems, {team_slug: team_name}, None, [environment.name])
+                row.further = self._describe_further(problems[1:], {environment.pk})
                 self.rows[environment.is_production].append(row)
 
     def list_rows_beside(self, shown_outages: list[outages.Outage], *, is_production: bool) -> list[Row]:

@@ -4,7 +4,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
-from django.db import connection
 from django.db.models import F, Max
 from django.db.models.functions import Coalesce, TruncHour
 from django.utils import timezone
@@ -14,15 +13,6 @@ from registry.models import DeadLetterSource, GroupHour
 DAY = 24
 LEVEL_HOURS = 72
 HOUR = timedelta(hours=1)
-
-# Looks up one reading per hour and source, instead of reading all sixty, since there may be hundreds of sources.
-_DEPTHS = """
-    SELECT source, array(
-        SELECT (SELECT messages FROM registry_depthreading WHERE source_id = source
-            AND minute >= hour AND minute < hour + interval '1 hour' ORDER BY minute DESC LIMIT 1)
-        FROM generate_series(%s::timestamptz, %s::timestamptz, interval '1 hour') hour ORDER BY hour
-    ) FROM unnest(%s::bigint[]) source
-"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,14 +58,6 @@ def load_source_levels(source: DeadLetterSource) -> list[Level]:
     hourly_maxima = hours.annotate(most=Max("messages"), oldest=Max(F("minute") - Coalesce("oldest_at", "open_since")))
     levels = hourly_maxima.values_list("hour", "most", "oldest")
     return [Level((newest - hour) // HOUR, max_messages, oldest) for hour, max_messages, oldest in levels]
-
-
-def load_depths(sources: Iterable[int]) -> dict[int, list[int | None]]:
-    """Return the number of messages at each source at the end of each hour of a day, the latest last."""
-    newest = truncate_to_hour(timezone.now())
-    with connection.cursor() as cursor:
-        cursor.execute(_DEPTHS, [newest - (DAY - 1) * HOUR, newest, list(sources)])
-        return dict(cursor.fetchall())
 
 
 def truncate_to_hour(at: datetime) -> datetime:

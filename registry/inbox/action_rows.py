@@ -77,6 +77,7 @@ class Task(ActionRow):
     kind: TaskKind
     subject_id: int | str = ""
     """Distinguishes tasks of the same kind that have the same `url`."""
+    is_mailed: bool = True
 
     @property
     def key(self) -> str:

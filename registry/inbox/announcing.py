@@ -71,7 +71,7 @@ def _look(watch_id: int) -> None:
     if watch is None:
         return
     now = timezone.now()
-    tasks = {task.key: task for task in _load_visible_tasks(watch.person)}
+    tasks = {task.key: task for task in _load_visible_tasks(watch.person) if task.is_mailed}
     new_tasks = [task for key, task in tasks.items() if key not in watch.known_tasks]
     if new_tasks and not watch.is_backlog:
         task_mails.send(watch.person, _drop_announced(new_tasks, watch.person, since=watch.looked_at - NOTICE_LEAD))

@@ -3,14 +3,12 @@
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from django.template.defaultfilters import pluralize
-
 from registry.access import permissions
-from registry.dead_letters import waiting_sources
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, Task, TaskKind
 from registry.models import Override, Person
 from registry.services.monitoring.outage_words import name_outage
 from registry.services.monitoring.outages import Outage
+from registry.services.monitoring.queue_states import QueueState
 from registry.support.page_paths import build_path
 
 
@@ -34,30 +32,26 @@ def describe_outages(outages: Iterable[Outage]) -> Iterator[Task]:
         )
 
 
-def describe_dead_letters(sources: Iterable[Any]) -> Iterator[Task]:
-    for source in sources:
-        counts = []
-        if source.opened or not source.duplicates:
-            counts.append(f"{_format_capped(source.opened)} open")
-        if source.duplicates:
-            counts.append(f"{_format_capped(source.duplicates)} possible duplicate{pluralize(source.duplicates)}")
+def describe_dead_letters(queues: Iterable[tuple[Any, QueueState]]) -> Iterator[Task]:
+    for source, state in queues:
+        moment, moment_word = source.since, "oldest collected" if source.is_since_collection else "oldest"
+        if moment is None:
+            moment, moment_word = state.read_at or source.created_at, "read" if state.read_at else "added"
         yield Task(
             LATE,
-            source.since,
-            "oldest collected" if source.is_since_collection else "oldest",
+            moment,
+            moment_word,
             "warning",
             f"Dead letters of {source.owner.name}",
             source.broker.environment.name,
-            f"{' and '.join(counts).capitalize()} in {source.place}",
-            build_path("source", source.pk),
+            state.describe(),
+            state.path,
             "Investigate",
             integration_slug=source.integration.slug if source.integration else "",
             kind=TaskKind.DEAD_LETTERS,
+            # A redrive sends its own mails, and a worker that starts again finds every queue unread.
+            is_mailed=source.since is not None,
         )
-
-
-def _format_capped(count: int) -> str:
-    return f"more than {waiting_sources.MAX_COUNT:,}" if count > waiting_sources.MAX_COUNT else f"{count:,}"
 
 
 def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[Task]:

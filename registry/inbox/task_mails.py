@@ -34,7 +34,7 @@ WORDING = {
     ),
     TaskKind.DEAD_LETTERS: (
         "{title} in {detail}",
-        "Messages have failed, and wait for a decision: {text}.",
+        "Messages have failed, and need a decision. {text}.",
         "Open the page to see why they failed. People on call can send them again.",
     ),
     TaskKind.SET_DESTINATION: (

@@ -19,7 +19,7 @@ from registry.models import Comment, DeadLetterSource, Integration, Override, Pe
 from registry.models import inbox as queries
 from registry.services.monitoring import outages
 from registry.support.page_paths import build_path
-from registry.support.shortening import shorten
+from registry.support.shortening import shorten, shorten_lazily
 from registry.support.value_text import as_text
 
 MAX_URGENT_SOURCES = 5
@@ -63,11 +63,8 @@ def list_tasks(
         return tasks
     if "override_settings" in granted:
         tasks += _build_outage_tasks()
-    if present.has_dead_letters:
-        sources = waiting_sources.select_longest_waiting(by)
-        if "redrive_letters" not in granted:
-            sources = sources.filter(is_mine=True)
-        tasks += problem_rows.describe_dead_letters(shorten(sources, MAX_URGENT_SOURCES, "tasks"))
+    if present.has_queues:
+        tasks += _build_queue_tasks(by, only_own="redrive_letters" not in granted)
     if present.lacks_destinations and not by.is_external:
         tasks += _build_destination_tasks(by)
     tasks += _build_signature_tasks(waiting["to_sign"])
@@ -92,6 +89,11 @@ def _build_outage_tasks() -> Iterator[Task]:
     callers = [caller for caller in outages.list_unhealthy_callers() if caller.environment.is_production]
     broken = [outage for outage in outages.group_by_provider(callers) if outage.is_broken]
     return problem_rows.describe_outages(shorten(broken, MAX_ROWS, "tasks"))
+
+
+def _build_queue_tasks(by: Person, *, only_own: bool) -> Iterator[Task]:
+    queues = waiting_sources.iter_urgent(by, only_own=only_own)
+    return problem_rows.describe_dead_letters(shorten_lazily(queues, MAX_URGENT_SOURCES, "tasks"))
 
 
 def _build_destination_tasks(by: Person) -> Iterator[Task]:

@@ -28,7 +28,7 @@ _REQUIRED_SIGNATURES = "SELECT sum(value::integer) FROM jsonb_each_text({} -> 'm
 
 
 def check_presence(person: Person) -> Any:
-    """Return whether the user has threads, visits and notices, and whether there are any dead letters and
+    """Return whether the user has threads, visits and notices, and whether there are any dead-letter queues and
     integrations. `set_up_name` is the organisation's name while its set-up list is shown.
 
     This is much cheaper than building and planning queries that find nothing.
@@ -46,7 +46,7 @@ def check_presence(person: Person) -> Any:
         has_visits=Exists(visits),
         has_notices=Exists(Notice.objects.filter(person=person)),
         has_unread=Exists(Notice.objects.filter(person=person, read_at=None)),
-        has_dead_letters=Exists(DeadLetterSource.objects.filter(open_since__isnull=False)),
+        has_queues=Exists(DeadLetterSource.objects.all()),
         lacks_destinations=Exists(DeadLetterSource.objects.awaiting_destination(person)),
         has_due_reviews=Exists(Integration.objects.awaiting_confirmation(person)),
         has_change_sets=Exists(ChangeSet.objects.all()),
@@ -54,7 +54,7 @@ def check_presence(person: Person) -> Any:
         is_alone=Exists(Organisation.objects.filter(review_mode=ReviewMode.ALONE, requires_second_person=False)),
         set_up_name=Subquery(Organisation.objects.filter(shows_set_up_list=True).values("name")),
     )
-    flags = ("has_threads", "has_visits", "has_notices", "has_dead_letters", "has_due_reviews", "has_integrations")
+    flags = ("has_threads", "has_visits", "has_notices", "has_queues", "has_due_reviews", "has_integrations")
     upkeep = ("has_promotions", "has_stuck_reviews", "has_reorganisations", "has_roll_backs", "has_change_sets")
     return row.values_list(
         *flags, *upkeep, "lacks_destinations", "has_unread", "is_alone", "set_up_name", named=True

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Any, TypeVar
 
 from django.db.models import QuerySet
@@ -55,3 +56,9 @@ def shorten(rows: "Sequence[Row] | QuerySet[Any, Row]", limit: int, plural_noun:
     if len(first_rows) > limit:
         get_omissions().nouns.add(plural_noun)
     return first_rows[:limit]
+
+
+def shorten_lazily(rows: Iterator[Row], limit: int, plural_noun: str) -> list[Row]:
+    """Like `shorten`, for rows that are costly to produce."""
+    stop = None if _current.get(None) is None else widen(limit) + 1
+    return shorten(list(islice(rows, stop)), limit, plural_noun)

@@ -335,11 +335,6 @@ def select_undecided(outer_field: str) -> models.QuerySet[Any]:
     return DeadLetter.objects.filter(IS_OPEN, **{outer_field: OuterRef("pk")}).order_by().values("pk")
 
 
-def select_duplicates() -> models.QuerySet[Any]:
-    """Select the possible duplicates of a source in an outer query."""
-    return DeadLetter.objects.filter(IS_POSSIBLE_DUPLICATE, source=OuterRef("pk")).order_by().values("pk")
-
-
 def select_open_since() -> Least:
     """Return when the oldest message without a decision failed, for a source in an outer query."""
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by("died_at", "id").values("died_at")

@@ -1,4 +1,7 @@
-"""How many dead letters of a source wait for a person, as SQL. It only reads counts that are stored every minute."""
+"""The metric `registry_dead_letters_waiting` as SQL, for its charts and alerts too. Pages use `queue_states`.
+
+It only reads counts that are stored every minute.
+"""
 
 _UNDECIDED = """coalesce((
     SELECT sum(counted.letters::bigint)

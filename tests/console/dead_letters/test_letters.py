@@ -54,34 +54,27 @@ def list_checked_ids(page: Any) -> list[str]:
     return re.findall(r'name="letter" value="(\d+)"[^>]* checked', markup(page))
 
 
-def test_sources_are_sorted_by_oldest_message(source: DeadLetterSource, by_ann: Client, ops: Person) -> None:
-    letters.create_letter(source)
+def test_sources_are_sorted_by_oldest_message(source: DeadLetterSource, by_ann: Client) -> None:
     now = timezone.now()
     ages = {
         "told.by.broker": (5, None),
         "taken.in": (None, 7),
-        "both": (2, 9),
+        "both": (2, 8),
         "empty": (None, None),
         "longest": (9, 1),
     }
     for place, (broker_hours, collected_hours) in ages.items():
         oldest_at, open_since = (hours and now - timedelta(hours=hours) for hours in (broker_hours, collected_hours))
-        letters.create_source(
-            letters.get_integration(source), source.broker, place=place, oldest_at=oldest_at, open_since=open_since
-        )
-    DeadLetterSource.objects.filter(pk=source.pk).update(depth=1_204, oldest_at=now - timedelta(days=9))
-    page_text = text(by_ann.get(reverse("dead-letters")))
-    assert "orders.events.dead from orders.events Orders to payments Production" in page_text
-    places = [
-        "longest",
-        "taken.in",
-        "told.by.broker",
-        "both",
-        "orders.events.dead",
-        "empty",
-    ]  # The log has nothing waiting.
-    assert sorted(places, key=lambda name: page_text.index(f"{name} from")) == places
-    assert page_text.count("oldest open message") == 1
+        times = {"oldest_at": oldest_at, "open_since": open_since, "looked_at": now}
+        depth = 0 if place == "empty" else 1_204
+        letters.create_source(letters.get_integration(source), source.broker, place=place, depth=depth, **times)
+    letters.create_letter(source)
+    DeadLetterSource.objects.filter(pk=source.pk).update(oldest_at=now - timedelta(days=9), open_since=now)
+    page = by_ann.get(reverse("dead-letters"))
+    places = [row.source.place for row in page.context["urgent_queues"]]
+    assert places == ["longest", "both", "taken.in", "told.by.broker", source.place], "a log's own age doesn't count"
+    assert [row.source.place for row in page.context["calm_queues"]] == ["empty"]
+    assert "1,204 waiting oldest 9 hours ago" in text(page)
 
 
 def test_source_age_falls_back_to_the_ledger(source: DeadLetterSource, by_ann: Client) -> None:
@@ -139,11 +132,8 @@ def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall:
 def test_undecided_count_is_the_same_on_every_page(source: DeadLetterSource, by_ann: Client) -> None:
     for state in (State.OPEN, State.PARKED, State.UNCERTAIN, State.ARCHIVED):
         letters.create_letter(source, state=state)
-    counted = [
-        by_ann.get(reverse(name, args=args)).context["sources"][0].opened
-        for name, args in (("dead-letters", []), ("integration-dead-letters", [letters.get_integration(source).slug]))
-    ]
-    assert counted == [3, 3], "no person has parked it"
+    for name, args in (("dead-letters", []), ("integration-dead-letters", [letters.get_integration(source).slug])):
+        assert "2 waiting 1 sent, result unknown" in text(by_ann.get(reverse(name, args=args))), "no person parked it"
 
 
 def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> None:
@@ -182,16 +172,13 @@ def test_enter_key_in_a_field_triggers_no_action(source: DeadLetterSource, oncal
         assert re.findall(r"<button[^>]*>", action_form)[0] == "<button disabled hidden>"
 
 
-def test_source_list_charts_the_last_day_of_each_source(source: DeadLetterSource, by_ann: Client) -> None:
-    now = timezone.now()
-    for hours, count in ((30, 99), (5, 4), (0, 9)):
-        DepthReading.objects.create(source=source, minute=now - timedelta(hours=hours), messages=count)
+def test_source_list_needs_no_query_for_each_source(source: DeadLetterSource, by_ann: Client) -> None:
     limit = QueryLimit(10)
-    for _ in range(3):
-        letters.create_source(letters.get_integration(source), source.broker)
+    for count in range(1, 4):
+        letters.create_letter(letters.create_source(letters.get_integration(source), source.broker))
         with limit:
             page = by_ann.get(reverse("dead-letters"))
-    assert page.content.decode().count("Went from 4 to 9 in the last day, with a peak of 9") == 1
+        assert text(page).count("1 waiting") == count
 
 
 def test_letters_are_filtered_by_state_text_and_group(source: DeadLetterSource, by_ann: Client) -> None:

@@ -234,7 +234,7 @@ def test_non_lead_cannot_define_or_change_sources(approved: Integration, broker:
     DeadLetterSource.objects.update(trouble="Nobody answers there.")
     page = client.get(reverse("integration-dead-letters", args=[SLUG]))
     assert source.place in text(page)
-    assert "Failed Nobody answers there." in text(page)
+    assert "Can't be read Nobody answers there." in text(page)
     assert "Add a source" not in text(page)
     for address in (reverse("source-new", args=[SLUG]), reverse("source-settings", args=[source.pk])):
         assert client.get(address).status_code == 403

@@ -183,7 +183,8 @@ def test_empty_inbox_shows_an_empty_state(review: Review, mallory: Person) -> No
 
 
 def list_urgent_sources(person: Person) -> list[tuple[str, int, bool]]:
-    return [(row.place, row.opened, row.is_mine) for row in services.select_longest_waiting(person)[:5]]
+    queues = services.iter_urgent(person, only_own=False)
+    return [(source.place, state.waiting.number, source.is_mine) for source, state in queues]
 
 
 @pytest.mark.slow
@@ -209,11 +210,12 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
     background.count_depths()
     assert list_urgent_sources(ops) == [("older", 2, False), ("own", 2, False), ("old", 1, False)]
     assert list_urgent_sources(cora) == [("own", 2, True), ("older", 2, False), ("old", 1, False)]
-    assert "Dead letters of Orders to payments Production 2 open in own oldest 1 day ago" in text(get_home_page(cora))
+    assert "Dead letters of Orders to payments Production 2 waiting in own" in text(get_home_page(cora))
+    assert "oldest 1 day ago" in text(get_home_page(cora))
     DeadLetter.objects.filter(source__place="older").update(state="parked", moved_by=ops, version=F("version") + 1)
     assert list_urgent_sources(ops) == [("own", 2, False), ("old", 1, False)]
     with QueryLimit(5):
-        assert len(services.select_longest_waiting(ops)[:1]) == 1
+        assert len(list_urgent_sources(ops)) == 2
 
 
 def test_inbox_omits_dead_letters_when_none_are_open(approved: Integration, ops: Person) -> None:

@@ -62,11 +62,6 @@ def test_depth_and_age_are_reported_by_hour(source: DeadLetterSource) -> None:
         Level(1, 9, DAY * HOUR - early),
         Level(0, 3, DAY * HOUR),
     ]
-    other = letters.create_source(letters.get_integration(source), source.broker)
-    assert trends.load_depths([source.pk, other.pk]) == {
-        source.pk: [*[None] * 21, 0, 9, 3],
-        other.pk: [None] * DAY,
-    }
 
 
 def test_trends_of_a_page_need_one_query(source: DeadLetterSource) -> None:

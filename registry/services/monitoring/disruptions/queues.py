@@ -3,12 +3,13 @@
 from collections.abc import Collection
 from datetime import timedelta
 
-from django.utils import timezone
+from django.utils.text import capfirst
 
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetterSource, DisruptionWatch
+from registry.services.monitoring import queue_states
 from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
-from registry.services.monitoring.promises.queues import QUEUE, judge_queue
+from registry.services.monitoring.queue_counts import QUEUE
 from registry.support.page_paths import build_path
 
 
@@ -35,10 +36,13 @@ def read_symptoms(keys: Collection[str], watch: DisruptionWatch) -> list[Symptom
 
 
 def _build_symptom(source: DeadLetterSource, arrived_count: int) -> Symptom:
+    queue = queue_states.parse(vars(source)["queue"])
+    arrival = f"{format_count(arrived_count, 'dead letter')} arrived."
+    notes = [queue.waiting_text, *queue.list_notes()]
     state = State.UNCLEAR
     if arrived_count:
         state = State.FAILING
-    elif judge_queue(vars(source)["queue"], timezone.now()) is None:
+    elif not queue.needs_attention and not queue.is_overdue:
         state = State.CALM
     return Symptom(
         key=str(source.pk),
@@ -48,7 +52,8 @@ def _build_symptom(source: DeadLetterSource, arrived_count: int) -> Symptom:
         group=f"source/{source.pk}",
         group_name=source.place,
         name=f"{source.owner.name}, {source.place}",
-        problem=f"{format_count(arrived_count, 'dead letter')} arrived.",
+        problem=arrival,
+        latest_problem=" ".join([arrival, *(f"{capfirst(note)}." for note in notes if note)]),
         page=build_path("source", source.pk),
         integration=source.integration,
         team_slug=source.team.slug if source.team else "",

@@ -34,7 +34,7 @@ from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting
 from registry.services.monitoring.alerting.states import AlertState, check_alerts, count_unsigned_alerts
 from registry.services.monitoring.promises.promise import Kind
-from registry.services.monitoring.promises.queues import QUEUE
+from registry.services.monitoring.queue_counts import QUEUE
 from registry.support.page_paths import build_path
 from registry.telemetry.current import SDK, Reading
 

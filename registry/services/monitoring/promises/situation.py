@@ -14,6 +14,7 @@ from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.health import Health, select_environment_ids, select_health
 from registry.models.sql import Sql
+from registry.services.monitoring import queue_counts, queue_states
 from registry.services.monitoring.promises import live, queues
 from registry.services.monitoring.promises.condition import NOT_KNOWN, Condition
 from registry.services.monitoring.promises.promise import Kind, Step
@@ -50,7 +51,8 @@ _FACTS = f"""
                 AND ended_at IS NULL AND greatest(seen_at, polled_at) >= asked.heard_since ORDER BY started_at),
         'overrides', ARRAY(SELECT to_jsonb(override) FROM registry_override override
             WHERE {_OWN_ROWS} AND ended_at IS NULL),
-        'queues', ARRAY({queues.QUEUES} AND {_OWN_ROWS} ORDER BY open_since, source.id))
+        'queues', ARRAY({queue_counts.QUEUES}
+            WHERE source.is_active AND broker.is_active AND {_OWN_ROWS} ORDER BY open_since, source.id))
     FROM (SELECT {{}}, ARRAY{{}}, {{}}::timestamptz, {{}}::timestamptz)
         AS asked (integration, environments, overdue_at, heard_since)"""  # noqa: S608
 
@@ -69,6 +71,7 @@ class Situation:
         fresh = fresh or {}
         self.slug, self.facts = row.slug, row.facts
         self.readings = Health.parse(row.health).readings
+        self.queues = [queue_states.parse(queue) for queue in self.facts["queues"]]
         self.overdue_ids = set(self.facts["overdue"]) - fresh.keys()
         self.conditions = self._judge_live()
         for columns in self.facts["stored"]:
@@ -96,9 +99,9 @@ class Situation:
             live.judge_calls(reading, self._build_path("integration", reading.environment_id), now)
             for reading in self.readings
         ]
-        total = sum(queue["waiting"] or 0 for queue in self.facts["queues"])
-        fullest_first = sorted(self.facts["queues"], key=lambda queue: -(queue["waiting"] or 0))
-        answers += [queues.judge_queue(queue, now, total=total) for queue in fullest_first]
+        total = sum((queue.waiting for queue in self.queues), queue_states.Count())
+        for queue in sorted(self.queues, key=lambda queue: -queue.waiting.number):
+            answers += queues.judge_queue(queue, total=total)
         answers += [live.judge_override(override, self.slug) for override in self.facts["overrides"]]
         return [condition for condition in answers if condition]
 

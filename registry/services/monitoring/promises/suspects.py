@@ -9,7 +9,7 @@ from registry.models import sql
 from registry.models.monitoring.alerts import REPEATED_WITHIN, URGENT_SEVERITIES
 from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.owners import OWNERS
-from registry.services.monitoring.waiting_letters import WAITING
+from registry.services.monitoring.queue_counts import MAY_NEED_ATTENTION
 from registry.services.server_readings import QUEUE_READING_LASTS
 from registry.telemetry.current import WINDOW_S
 
@@ -31,9 +31,7 @@ _SUSPECTS = f"""
             WHERE read_at < %(observed_since)s LIMIT %(stored)s)
         UNION ALL SELECT integration_id, CASE WHEN integration_id IS NULL THEN source.id END, environment_id, 1
             FROM registry_deadlettersource source JOIN registry_broker broker ON broker.id = broker_id
-            WHERE source.is_active AND broker.is_active AND (
-                open_since IS NOT NULL OR source.trouble <> '' OR looked_at < %(read_since)s
-                OR (depth > 0 OR harvested > 0) AND {WAITING} > 0))
+            WHERE source.is_active AND broker.is_active AND {MAY_NEED_ATTENTION.format("%(read_since)s")})
     SELECT * FROM (
         SELECT integration_id, source_id, is_production, row_number() OVER (PARTITION BY is_production
             ORDER BY min(level), count(own) = 0, max(criticality_rank) DESC, integration_id, source_id) AS position

@@ -9,6 +9,7 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
 from registry.models import DeadLetterSource, ObservedTopic
+from registry.services.monitoring import queue_states
 from registry.services.monitoring.observations.topics import to_broker_topic
 from registry.services.monitoring.promises import queues
 from registry.services.monitoring.promises.evidence import Evidence
@@ -113,11 +114,12 @@ def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
         )
     details = Step("See the queue", build_path("source", source.pk))
     read = partial(promise, step=details, source=f"Broker {source.broker.slug}", observed_at=source.looked_at)
-    if condition := queues.judge_queue(vars(source)["queue"], now):
+    queue = queue_states.parse(vars(source)["queue"])
+    if conditions := queues.judge_queue(queue):
         is_own = source.integration_id == evidence.release.integration_id
-        return read(condition.state, condition.title, title=condition.title, is_listed_elsewhere=is_own)
-    if source.looked_at is None or vars(source)["queue"]["waiting"] is None:
-        return read(State.NOT_KNOWN, "Not counted yet")
+        return read(conditions[0].state, conditions[0].title, title=conditions[0].title, is_listed_elsewhere=is_own)
+    if queue.doubt:
+        return read(State.NOT_KNOWN, queue.doubt.label)
     return read(State.HOLDS, "")
 
 

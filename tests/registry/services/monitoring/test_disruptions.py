@@ -285,7 +285,8 @@ def test_only_a_quiet_queue_tells_of_new_dead_letters(fleet, approved, catalog, 
         fleet.run(1)
         counts.append(len(list_notices(cora)))
     assert counts == [0, 1, 1, 1, 2]
-    assert set(list_notices(cora, "text")) == {f"Orders to payments, {source.place}: 1 dead letter arrived."}
+    for notice, waiting in zip(list_notices(cora, "text"), (2, 5), strict=True):
+        assert notice.startswith(f"Orders to payments, {source.place}: 1 dead letter arrived. {waiting} waiting.")
 
 
 def test_a_teams_counted_queue_tells_that_team_and_its_chat(fleet, catalog, cora, paul, mia, mailoutbox):
@@ -298,10 +299,14 @@ def test_a_teams_counted_queue_tells_that_team_and_its_chat(fleet, catalog, cora
     for depth in (None, 40, 43, 45, *[0] * 17, 2):
         DeadLetterSource.objects.update(depth=depth, looked_at=fleet.now)
         fleet.run(1)
-    assert list_notices(mia, "text") == [f"Checkout, dead: {count} dead letters arrived." for count in (3, 2)]
+    assert list_notices(mia, "text") == [
+        "Checkout, dead: 3 dead letters arrived. 43 waiting.",
+        "Checkout, dead: 2 dead letters arrived. 2 waiting.",
+    ]
     assert list_notices(paul) == []
     assert [delivery.webhook.team for delivery in Delivery.objects.all()] == ["checkout"] * 2
     body = Delivery.objects.latest("pk").body
+    assert "waiting" not in body
     assert "2 dead letters arrived" in body and f"/dead-letters/{source.pk}/" in body
     Membership.objects.filter(person=mia).delete()
     fleet.run(1)
