@@ -21,6 +21,7 @@ from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
 from registry.access import permissions
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import content_search, contents
 from registry.dead_letters.redrives import jobs, returns, targets, waves
 from registry.dead_letters.redrives.jobs import Progress
@@ -122,6 +123,7 @@ class LetterList(Endpoint):
         selector = build_selector(request, params, source, by)
         search = selector.find_search(source)
         page = selector.load_page(source, search=search, state=params["state"], cursor=cursor, size=size)
+        refreshing.refresh_for_answer(source, page.rows)
         return shapes.LetterPage(
             **query_params.serialize_page(request, page, get_letter_fields),
             search=shapes.LetterSearch.from_attributes(search) if search else None,
@@ -156,6 +158,7 @@ class LetterDetail(Endpoint):
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
         readable = permissions.select_readable_letters(get_person(request))
         letter = get_object_or_404(readable.select_related("source", "assignee"), pk=key)
+        refreshing.refresh_for_answer(letter.source, [letter])
         content = contents.get_stored_content(letter, by=get_person(request))
         payload = shapes.LetterPayload(
             form=content.form,

@@ -82,7 +82,7 @@ def _build_merge_context(group: DeadLetterGroup) -> dict[str, Any]:
     others = DeadLetterGroup.objects.filter(source=group.source_id, letters__gt=0).exclude(pk=group.pk)
     labels = {
         other.pk: visible_text.replace_with_code_points(
-            f"{other.title[:60]}: {(other.example or other.summary)[:80]} {other.consumer[:40]}"
+            f"{other.title[:60]}: {(other.example or other.summary)[:80]} {other.failed_in[:40]}"
         )
         for other in shorten(others.order_by("-open_letters", "-pk"), MAX_MERGE_CHOICES, "causes to merge with")
     }

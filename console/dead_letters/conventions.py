@@ -100,7 +100,7 @@ def edit(request: PageRequest, source: int) -> HttpResponse:
 
     def submit(cleaned: FormData) -> HttpResponse:
         sources.change_conventions(letter_source, **cleaned, by=get_user(request))
-        messages.success(request, "Saved. Stored messages are read again within seconds.")
+        messages.success(request, "Saved.")
         return redirect(get_dialog_url(request) or request.path)
 
     return edit_pages.handle(

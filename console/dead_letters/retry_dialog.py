@@ -15,7 +15,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
-from console.dead_letters import search_notes, statuses
+from console.dead_letters import rereading, search_notes, statuses
 from console.dead_letters.forms import parse_rate
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.redrive_progress import NO_REASON
@@ -27,6 +27,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS
 from registry.dead_letters import destinations, edits, sources
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives import jobs, proposals, round_trip, skipped_envelopes, targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, Plan, make_plans
@@ -111,6 +112,8 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         return redirect(filters.build_url(letter_source))
     selection = selector.select(letter_source)
     letters = selection.of_state(DeadLetter.State.OPEN).order_by()
+    if waiting_page := rereading.hold_dialog(request, letter_source, letters, back=filters.build_url(letter_source)):
+        return waiting_page
     newest_edit = PayloadEdit.objects.filter(letter__in=letters).aggregate(key=Max("pk"))["key"] or 0
     is_content_gone = round_trip.is_content_gone(letter_source, letters)
     questions = [] if is_content_gone else proposals.list_questions(letter_source, letters)
@@ -304,13 +307,16 @@ def _start(
 ) -> RedriveJob:
     topics = [plan.topic for plan in plans]
     answered = [question for question in questions if question.answer and question.answer.topic in topics]
+    choices = proposals.accept(source, answered, by=by)
+    is_rereading = refreshing.catch_up(source, selector.select(source).of_state(DeadLetter.State.OPEN))
     return jobs.create_draft(
         source,
         selector,
         reason=typed["reason"] or ("" if plans[0].needs_second else NO_REASON),
         destination=topics[0],
         further_destinations=topics[1:],
-        choices=proposals.accept(source, answered, by=by),
+        choices=choices,
+        plans=plans if is_rereading else None,
         idempotency_key=typed["idempotency_key"],
         rate_per_minute=parse_rate(typed["rate_per_minute"]),
         override_reason=typed["override_reason"],

@@ -327,6 +327,10 @@ class Broker(Protocol):
         """List the queues whose failed messages the broker moves to this place, if their messages don't name them."""
         return []
 
+    def list_next_queues(self, queue: str, keys: Sequence[str]) -> list[str]:
+        """List the queues to which the broker moves a message with these routing keys when it expires in `queue`."""
+        return []
+
     def preview(self, message: OutgoingMessage) -> OutgoingMessage:
         """Return the body and the headers that `send` writes, where the destination's settings change them."""
         return message

@@ -54,7 +54,7 @@ from .base import (
     get_header,
 )
 from .rabbitmq_description import CLASSIC, EXCHANGE, QUORUM, RABBITMQ, STREAM
-from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue
+from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue, read_setting
 from .rabbitmq_routes import Router
 from .receipts import Receipt, RouteTrace, SentMessage
 
@@ -186,6 +186,16 @@ class RabbitMQ(Broker):
     def list_failure_origins(self) -> list[str]:
         feeders = self.management.find_feeders(self.place.name, ())
         return sorted(name for name, settings in feeders.items() if not is_wait_queue(settings))
+
+    def list_next_queues(self, queue: str, keys: Sequence[str]) -> list[str]:
+        if queue not in self.management.list_queues():
+            return []
+        settings = self.management.fetch_queue(queue)
+        exchange = read_setting(settings, "dead-letter-exchange")
+        own_key = read_setting(settings, "dead-letter-routing-key")
+        if exchange is None:
+            return []
+        return sorted(self.management.find_queues(exchange, keys if own_key is None else [own_key]))
 
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
         """The groups of an exchange are the queues that it delivers to."""

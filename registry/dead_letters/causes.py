@@ -6,11 +6,11 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from django.db import connection, transaction
-from django.db.models import QuerySet
 from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.dead_letters.collection import rereading
 from registry.dead_letters.subjects import format_subject
 from registry.dead_letters.trends import truncate_to_hour
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
@@ -123,7 +123,8 @@ def separate(group: DeadLetterGroup, *, by: Person) -> None:
     """Undo the merges into a group."""
     source = _lock_for_change(group.source, by)
     group.merged_groups.update(merged_into=None)
-    start_regrouping(source, group.dead_letters.all())
+    if group.dead_letters.update(is_stale=True):
+        start_regrouping(source)
     _record_event("cause.separated", source, {"group": group.pk}, by)
 
 
@@ -131,15 +132,18 @@ def separate(group: DeadLetterGroup, *, by: Person) -> None:
 def regroup(source: DeadLetterSource, *, by: Person) -> None:
     """Have the worker find the cause of each stored message again. Merges stay."""
     locked_source = _lock_for_change(source, by)
-    start_regrouping(locked_source, locked_source.letters.all())
+    start_regrouping(locked_source)
+    rereading.request(locked_source)
     _record_event("cause.regrouped", locked_source, {}, by)
 
 
-def start_regrouping(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> None:
-    """The source must be locked. Raises Conflict if a redrive would get other messages than its plan says."""
+def start_regrouping(source: DeadLetterSource) -> None:
+    """Give stale messages their cause anew from now on. The source must be locked.
+
+    Raises Conflict if a redrive would get other messages than its plan says.
+    """
     _refuse_during_selection(source)
-    letters.filter(is_stale=False).update(is_stale=True)
-    source.is_regrouping = letters.exists() or source.is_regrouping
+    source.is_regrouping = source.letters.exists()
     source.save(update_fields=("is_regrouping",))
 
 

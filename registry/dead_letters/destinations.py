@@ -12,6 +12,7 @@ from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting.own_places import DRAMATIQ_DELAY_SUFFIX, QueueFinder
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
 from registry.models import DeadLetterSource, Person, RedriveJob, SourceDestination
+from registry.models.dead_letters.letters import EXPIRED
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict
@@ -35,7 +36,7 @@ def add(
     destination = source.destinations.create(
         **fields, is_designed=is_designed, proposed_by=by, proposed_at=timezone.now()
     )
-    refreshing.compare_origins_again(source)
+    refreshing.reread(source)
     _record_event("source.destination_added", source, destination, by=by)
     return destination
 
@@ -48,6 +49,9 @@ def propose(source: DeadLetterSource) -> list[str]:
     covered = {source.place, *(destination.origin for destination in source.allowed_destinations)}
     queues = QueueFinder(source).failure_origins
     covered.update(queue + DRAMATIQ_DELAY_SUFFIX for queue in queues)
+    groups = source.groups.filter(consumer__in=queues, reason=EXPIRED).exclude(is_origin_guessed=False)
+    # A wait queue can share its dead-letter exchange with the consumer's queue.
+    covered.update(groups.values_list("consumer", flat=True))
     return shorten([queue for queue in queues if queue not in covered], MAX_PROPOSALS, "proposed queues")
 
 
@@ -70,7 +74,7 @@ def remove(destination: SourceDestination, *, by: Person) -> None:
     deleted_count, _ = source.destinations.filter(pk=destination.pk).delete()
     if not deleted_count:
         raise Conflict("This destination was removed.", "Reload the page.")
-    refreshing.compare_origins_again(source)
+    refreshing.reread(source)
     _record_event("source.destination_removed", source, destination, by=by)
 
 
@@ -92,7 +96,7 @@ def use_source_field(source: DeadLetterSource, topic: str, *, by: Person) -> Non
         event_data = {"before": {"topic_kind": source.topic_kind}, "after": {"topic_kind": source.place_kind}}
         source.topic_kind = source.place_kind
         source.save(update_fields=("topic_kind",))
-        refreshing.compare_origins_again(source)
+        refreshing.reread(source)
         sources.record_event("source.changed", source, event_data, by=by)
     for rule in rules:
         add(source, **to_entry(rule) | {"topic_kind": source.place_kind}, by=by)
@@ -106,7 +110,7 @@ def remove_alias(source: DeadLetterSource, origin: str, *, by: Person) -> None:
     before = source.origin_aliases
     source.origin_aliases = [alias for alias in before if alias != origin]
     source.save(update_fields=("origin_aliases",))
-    refreshing.compare_origins_again(source)
+    refreshing.reread(source)
     event_data = {"before": {"origin_aliases": before}, "after": {"origin_aliases": source.origin_aliases}}
     sources.record_event("source.changed", source, event_data, by=by)
 

@@ -10,12 +10,12 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.brokers import BROKERS
 from registry.dead_letters import causes
-from registry.dead_letters.collection import refreshing
+from registry.dead_letters.collection import refreshing, rereading
 from registry.dead_letters.collection.parsing import ID
 from registry.dead_letters.collection.reading_modes import describe_risk, list_modes
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.personal_fields import list_personal_fields
-from registry.dead_letters.content.remasking import REFRESHING_SETTINGS, hide_newly_masked
+from registry.dead_letters.content.remasking import hide_newly_masked
 from registry.dead_letters.designs import find_designed_topic, get_served_design, to_broker_slug
 from registry.models import Broker, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, Team
 from registry.models.dead_letters.sources import CONVENTIONS, DEFAULT_RETENTION_DAYS
@@ -26,6 +26,7 @@ from registry.services.withholding import guards
 from registry.support import sealing
 from registry.support.errors import Conflict, NotAllowed
 
+ROUTING_SETTINGS = ("origin_aliases", "partitioner")
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy
 Partitioner = DeadLetterSource.Partitioner
@@ -122,10 +123,10 @@ def _move_to_design(
         raise Conflict(f"A redrive from {source.place} is under way.", "Wait until it ends, or cancel it.")
     _write(locked_source, {"integration": integration, "team": None, **topic_fields})
     new_masks = [*masked, *list_personal_fields(get_served_design(locked_source))]
-    before = {name: getattr(locked_source, name) for name in (*REFRESHING_SETTINGS, "searchable")}
+    before = {name: getattr(locked_source, name) for name in ("masked", "searchable")}
     _write(locked_source, {"masked": list(dict.fromkeys([*locked_source.masked, *new_masks]))})
     hide_newly_masked(locked_source, before)
-    refreshing.compare_origins_again(locked_source)
+    refreshing.reread(locked_source)
     event_data = {"broker": locked_source.broker.slug, "from_team": team.slug, "masked": locked_source.masked}
     record_event("source.defined", locked_source, event_data | topic_fields, by=by)
     return locked_source
@@ -174,8 +175,11 @@ def change(
     if before != fields:
         _write(locked_source, fields)
         if any(fields[name] != before[name] for name in conventions):
-            causes.start_regrouping(locked_source, locked_source.letters.all())
+            causes.start_regrouping(locked_source)
+            rereading.request(locked_source)
         hide_newly_masked(locked_source, before)
+        if any(fields[name] != before[name] for name in ROUTING_SETTINGS):
+            refreshing.reread(locked_source)
         record_event("source.changed", locked_source, {"before": before, "after": fields}, by=by)
     return locked_source
 
@@ -186,7 +190,7 @@ def change_conventions(source: DeadLetterSource, *, by: Person, **conventions: A
     names = ("masked", "searchable", "retention_days", "max_redrives", "unknown_policy", "returns_within_seconds")
     settings = {name: getattr(locked_source, name) for name in names}
     changed_source = change(locked_source, **settings, **conventions, is_active=locked_source.is_active, by=by)
-    refreshing.refresh_batch(source.pk, source.letters.all())
+    refreshing.refresh_if_few(changed_source)
     return changed_source
 
 
@@ -194,7 +198,7 @@ def change_conventions(source: DeadLetterSource, *, by: Person, **conventions: A
 def add_masks(source: DeadLetterSource, names: Iterable[str]) -> None:
     """Hide the fields that the design marks as personal."""
     locked_source = lock_source(source)
-    before = {name: getattr(locked_source, name) for name in (*REFRESHING_SETTINGS, "searchable")}
+    before = {name: getattr(locked_source, name) for name in ("masked", "searchable")}
     masked = list(dict.fromkeys([*locked_source.masked, *names]))
     if masked == locked_source.masked:
         return

@@ -14,7 +14,7 @@ from django.utils import timezone
 from registry import brokers
 from registry.brokers import BrokerError
 from registry.dead_letters import design_sync, retention, sources
-from registry.dead_letters.collection import message_store, schema_fetching
+from registry.dead_letters.collection import expiry_checks, message_store, schema_fetching
 from registry.dead_letters.collection.leases import MAX_RUN_S, LostLease, SourceLease, claim, release, report_unexpected
 from registry.dead_letters.collection.message_store import (
     StoredBatch,
@@ -82,6 +82,7 @@ def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
                 is_end = True
             if count and source.mode == DeadLetterSource.Mode.CONSUME:
                 DeadLetterSource.objects.filter(pk=source.pk).update(depth=broker.measure_depth().messages)
+            expiry_checks.check_stored(source, broker)
     except LostLease:
         log.warning("someone else reads %s by now; what was not committed is theirs", source.place)
         return count
@@ -133,6 +134,7 @@ def _copy_batches(broker: brokers.Broker, reader: SourceLease) -> Iterator[int]:
         if peek_result.messages or peek_result.cursor != cursor:
             cursor = peek_result.cursor
             schema_fetching.fetch_for(reader.source.broker, peek_result.messages)
+            expiry_checks.check_messages(reader.source, broker, [message.headers for message in peek_result.messages])
             yield message_store.store(reader, peek_result.messages, cursor=cursor, skipped=peek_result.skipped).letters
         if (
             len(peek_result.messages) < BATCH
@@ -157,6 +159,7 @@ def _take(broker: brokers.Broker, reader: SourceLease) -> "StoredBatch | None":
         if not batch.messages:
             return None
         schema_fetching.fetch_for(reader.source.broker, batch.messages)
+        expiry_checks.check_messages(reader.source, broker, [message.headers for message in batch.messages])
         stored_batch = store_with_retries(reader, batch)
         is_acknowledged = batch.acknowledge()
     if is_acknowledged:

@@ -9,7 +9,7 @@ from django.db import transaction
 from registry.access import permissions
 from registry.brokers import BrokerError, BrokerMessage
 from registry.dead_letters import design_sync, sources
-from registry.dead_letters.collection import collecting, schema_fetching
+from registry.dead_letters.collection import collecting, expiry_checks, schema_fetching
 from registry.dead_letters.collection.reading_modes import list_modes
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import conventions, mask_check
@@ -94,6 +94,7 @@ def look(source: DeadLetterSource, *, by: Person) -> list[SampleMessage]:
             with transaction.atomic():
                 sources.record_event("source.looked", _lock_counted_queue(source), {"at_most": MAX_MESSAGES}, by=by)
             messages = client.look(MAX_MESSAGES)
+            expiry_checks.check_messages(source, client, [message.headers for message in messages])
     except BrokerError as error:
         raise Conflict(str(error), "Nothing was removed from the queue.") from None
     schema_fetching.fetch_for(source.broker, messages)

@@ -51,6 +51,7 @@ class SourceLease:
         self.source.origin_aliases = current.origin_aliases
         self.source.partitioner = current.partitioner
         self.source.allowed_destinations = current.allowed_destinations
+        self.source.settings_version = current.settings_version
         for name in (*CONVENTIONS, "removed_headers", "removes_mapped_fields"):
             setattr(self.source, name, getattr(current, name))
         self.design.mask = Mask(current.masked)

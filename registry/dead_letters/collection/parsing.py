@@ -11,7 +11,7 @@ from typing import Any, Self
 from registry import brokers
 from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
 from registry.dead_letters import decoding, failure_headers
-from registry.dead_letters.content import conventions, envelopes, masking, payloads
+from registry.dead_letters.content import conventions, envelopes, expiries, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload
@@ -152,6 +152,7 @@ def build_dead_letter(
         died_at=_get_failure_time(source, message, failure, at),
         placed_at=_to_utc(message.placed_at),
         harvested_at=at,
+        settings_version=source.settings_version,
         unsettled_count=message.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
         mark=message.mark if id_kind == DeadLetter.IdKind.WEAK else "",
         **hide_id(source, _choose_wire_id(source, message, payload, body), mask),
@@ -191,6 +192,8 @@ def describe_payload(
         "error_class": truncate(failure.error_class, 300),
         "message": truncate(failure.message, 2_000),
         "origin": truncate(failure.origin, 300),
+        "is_reason_guessed": expiries.is_reason_guessed(source, failure),
+        "is_origin_guessed": expiries.is_origin_guessed(source, failure),
         "consumer": truncate(failure.consumer, 300),
         "stream_position": truncate(advisories.get_position(original.headers), 300),
         "destination": messages.get_destination_name(source, origin),
@@ -208,7 +211,7 @@ def describe_payload(
 
 def _hide_conflict(conflict: str, failure: Failure, mask: Mask) -> str:
     is_hidden = failure.origin == HIDDEN or (failure.consumer == HIDDEN and " (consumer " in conflict)
-    return HIDDEN if is_hidden else truncate(mask.redact(conflict), 300)
+    return HIDDEN if is_hidden else truncate(mask.values.redact_name(conflict), 300)
 
 
 def hide_id(source: DeadLetterSource, wire_id: str, mask: Mask) -> dict[str, Any]:
@@ -269,6 +272,8 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
         example=truncate(root.message or letter.message, 300),
         location=truncate(next(iter(root.frames), letter.event_type if is_task else ""), 300),
         consumer=truncate(masked_failure.failed_in, 300),
+        is_reason_guessed=letter.is_reason_guessed,
+        is_origin_guessed=letter.is_origin_guessed and not masked_failure.consumer,
         first_at=letter.died_at,
         last_at=letter.died_at,
     )

@@ -1,17 +1,17 @@
 """Computes the columns of stored messages from their payloads again, after an upgrade or a change of settings."""
 
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from copy import copy
 from typing import Any
 
 from django.db import transaction
-from django.db.models import F, Func, QuerySet
+from django.db.models import Exists, F, Func, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.brokers import BrokerMessage
 from registry.dead_letters import causes, failure_headers
-from registry.dead_letters.collection import parsing
+from registry.dead_letters.collection import parsing, rereading
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.content.masking import HIDDEN, Mask
@@ -24,9 +24,12 @@ from registry.services.validation import truncate
 from registry.support.sealing import DecryptionError, SourceCipher
 
 BATCH = 500
+FEW = 50
+"""So many messages are refreshed while a person waits for a page."""
 MAX_BATCH_BYTES = 32_000_000
 MAX_RUN_S = 5
 GROUP_TEXTS = ("error_class", "reason", "message", "root_class", "example", "location", "consumer")
+GROUP_GUESSES = ("is_reason_guessed", "is_origin_guessed")
 MAX_MISSING_SCHEMAS = 200
 NO_EXAMPLES = "jsonb_set(%(expressions)s, '{overtaken,examples}', '[]')"
 """Removes the example keys from a redrive plan."""
@@ -43,10 +46,34 @@ def decode_again(sources: QuerySet[DeadLetterSource]) -> None:
     LetterSearch.objects.filter(source__in=keys).delete()
 
 
-def compare_origins_again(source: DeadLetterSource) -> None:
-    """Mark the messages, so that each one's destination is worked out again. The caller must have locked `source`."""
-    source.letters.filter(is_stale=False).update(is_stale=True)
-    refresh_batch(source.pk, source.letters.all())
+def reread(source: DeadLetterSource) -> None:
+    """Have the worker read the messages again, unless they are few. The caller must have locked `source`."""
+    rereading.request(source)
+    refresh_if_few(source)
+
+
+def refresh_if_few(source: DeadLetterSource) -> None:
+    if source.letters.order_by()[: FEW + 1].count() <= FEW and rereading.mark_next(source.pk):
+        refresh_batch(source.pk, source.letters.all())
+
+
+def catch_up(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> bool:
+    """Refresh a few stale messages among these. Return whether more are waiting for that."""
+    stale = letters.filter(rereading.build_stale_condition(source))
+    if not stale.exists() or payloads.find_decryption_problem(source):
+        return False
+    refresh_batch(source.pk, letters, size=FEW)
+    return stale.exists()
+
+
+def refresh_for_answer(source: DeadLetterSource, letters: Sequence[DeadLetter]) -> None:
+    """Bring loaded messages up to date, because a program may read them right after it has set a destination."""
+    if not source.is_being_reread:
+        return
+    rows = source.letters.filter(pk__in=[letter.pk for letter in letters])
+    if refresh_batch(source.pk, rows):
+        for letter in letters:
+            letter.refresh_from_db()
 
 
 def request_schemas(broker: Broker, schema_ids: Collection[str]) -> None:
@@ -75,23 +102,30 @@ def refresh_all() -> int:
     """Refresh the stale messages of all sources for a few seconds. Return how many were refreshed."""
     deadline = time.monotonic() + MAX_RUN_S
     total = 0
-    stale = DeadLetter.objects.filter(is_stale=True).order_by("source_id")
-    source_id = 0
-    while source_id := stale.filter(source__gt=source_id).values_list("source", flat=True).first() or 0:
-        while count := refresh_batch(source_id, DeadLetter.objects.all()):
+    stale = DeadLetter.objects.filter(is_stale=True)
+    for source_id in _list_due_sources():
+        while (count := refresh_batch(source_id, stale)) or rereading.mark_next(source_id):
             total += count
             if time.monotonic() > deadline:
                 return total
+        rereading.finish(source_id)
     return total
 
 
+def _list_due_sources() -> list[int]:
+    """They come in random order, so that a large source doesn't hold up the others until it is done."""
+    has_stale = Exists(DeadLetter.objects.filter(source=OuterRef("pk"), is_stale=True))
+    due = DeadLetterSource.objects.filter(Q(reread_below__isnull=False) | Q(is_regrouping=True) | has_stale)
+    return list(due.order_by("?").values_list("pk", flat=True))
+
+
 @transaction.atomic
-def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
-    """Refresh up to BATCH stale messages of the source among these, the newest first. Return how many."""
+def refresh_batch(source_id: int, letters: QuerySet[DeadLetter], *, size: int | None = None) -> int:
+    """Refresh a batch of stale messages of the source among these, the newest first. Return how many."""
     source_rows = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",))
     source = source_rows.select_related("broker__environment", "integration").get(pk=source_id)
-    stale = letters.filter(source=source, is_stale=True).order_by("-pk")
-    batch = limit_size(list(stale.select_for_update(no_key=True, skip_locked=True, of=("self",))[:BATCH]))
+    stale = letters.filter(rereading.build_stale_condition(source), source=source).order_by("-pk")
+    batch = limit_size(list(stale.select_for_update(no_key=True, skip_locked=True, of=("self",))[: size or BATCH]))
     if not batch:
         return 0
     try:
@@ -131,8 +165,11 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
     request_named_schemas(design)
     if has_new_keys:
         forget_example_keys(source)
-    DeadLetter.objects.filter(pk__in=[letter.pk for letter in batch]).update(is_stale=False)
+    refreshed = DeadLetter.objects.filter(pk__in=[letter.pk for letter in batch])
+    refreshed.update(is_stale=False, settings_version=source.settings_version)
     _update_groups(source, batch, new_groups)
+    if source.is_being_reread:
+        rereading.finish(source_id)
     return len(batch)
 
 
@@ -188,18 +225,17 @@ def _update_groups(
     """Regroup the messages if that was asked for, and describe each of their groups by one of them."""
     if source.is_regrouping:
         causes.move_to_groups(source, list(new_groups), [copy(group) for group in new_groups.values()])
-        if not source.letters.filter(is_stale=True).exists():
-            DeadLetterSource.objects.filter(pk=source.pk).update(is_regrouping=False)
     groups_by_id = {letter.group_id: group for letter, group in new_groups.items()}
     without_error = source.groups.filter(pk__in=groups_by_id, error_class="", message="")
     for group_id, key in without_error.values_list("pk", "key"):
         group = groups_by_id[group_id]
         if group.key != key:
             # Its messages were grouped before their errors could be read, so one error doesn't describe them all.
-            groups_by_id[group_id] = DeadLetterGroup(reason=group.reason, consumer=group.consumer)
+            guesses = {name: getattr(group, name) for name in GROUP_GUESSES}
+            groups_by_id[group_id] = DeadLetterGroup(reason=group.reason, consumer=group.consumer, **guesses)
     for group_id, letter in {letter.group_id: letter for letter in batch}.items():
         if group_id in groups_by_id:
-            texts = {name: getattr(groups_by_id[group_id], name) for name in GROUP_TEXTS}
+            texts = {name: getattr(groups_by_id[group_id], name) for name in (*GROUP_TEXTS, *GROUP_GUESSES)}
         elif not Payload.objects.filter(letter__group=group_id).exists():
             message = truncate(failure_headers.normalize(letter.message), 300)
             texts = {"error_class": letter.error_class, "reason": letter.reason, "message": message}

@@ -6,6 +6,7 @@ from functools import cached_property
 
 from registry.brokers import BROKERS, BrokerError, ListedQueue
 from registry.dead_letters.connecting import connections, places
+from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.failure_headers.retry_names import RETRY_PART, strip_retry
 from registry.dead_letters.origins import is_same_consumer
 from registry.models import DeadLetterSource
@@ -79,6 +80,14 @@ class QueueFinder:
         try:
             with connections.open(self.source.broker, self.source.place, self.source.place_kind) as client:
                 return client.list_failure_origins()
+        except BrokerError:
+            return []
+
+    def list_next_queues(self, expiry: Hop) -> list[str]:
+        """Return where the broker moves a message that expires there."""
+        try:
+            with connections.open(self.source.broker, self.source.place, self.source.place_kind) as client:
+                return client.list_next_queues(expiry.name, expiry.routing_keys)
         except BrokerError:
             return []
 

@@ -4,15 +4,16 @@ A field is treated like a header that is named by its path, so that both are mas
 """
 
 from dataclasses import replace
+from datetime import datetime
 from typing import Any
 
 from registry.brokers import BROKERS, Headers
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import masking
+from registry.dead_letters.content import expiries, field_paths, masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.usual_names import ERROR_MEANINGS, ERROR_WORD, find_meaning
-from registry.dead_letters.failure_headers.base import HeaderFields
+from registry.dead_letters.failure_headers.base import MAX_STACK_LENGTH, HeaderFields, clean_text
 from registry.dead_letters.failure_headers.others import DRAMATIQ_FIELDS
 from registry.design.record.findings import InvalidRecord
 from registry.models import DeadLetterSource
@@ -24,7 +25,22 @@ LIBRARY_IDS = ("_watermill_message_uuid", "$.message_id")
 
 
 def read_failure(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> failure_headers.Failure:
-    return parse_failure(source, add_fields(source, payload, mask))
+    failure = parse_failure(source, add_fields(source, payload, mask))
+    if not mask or HIDDEN not in failure.origin + failure.expired_in:
+        return failure
+    unmasked = parse_failure(source, add_fields(source, payload))
+    return replace(
+        failure,
+        origin=_mask_place(unmasked.origin, failure.origin, mask),
+        expired_in=_mask_place(unmasked.expired_in, failure.expired_in, mask),
+    )
+
+
+def _mask_place(name: str, masked_name: str, mask: Mask) -> str:
+    """A name that was only redacted like a sentence gets back what a name may keep."""
+    if masked_name != HIDDEN and masked_name == mask.redact(name):
+        return mask.values.redact_name(name)
+    return masked_name
 
 
 def read_cause(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> failure_headers.Failure:
@@ -80,22 +96,35 @@ def read_id(source: DeadLetterSource, payload: PlainPayload) -> str:
 
 def mask_with_failure(source: DeadLetterSource, payload: PlainPayload) -> MaskedPayload:
     mask = Mask(source.masked).bind(payload)
-    return replace(masking.mask_payload(payload, mask), failure=read_cause(source, payload, mask))
+    failure = expiries.drop_guesses(source, read_cause(source, payload, mask))
+    return replace(masking.mask_payload(payload, mask), failure=failure)
 
 
 def add_fields(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> Headers:
-    """Return the body's failure fields as headers, followed by the real headers, all masked.
+    """Return the mapped fields of the body and of JSON in headers as headers, followed by the real headers, all masked.
 
     The last value of a name counts, so a header takes precedence over a field of the same name.
     """
     paths = [path for name in (*FAILURE_CONVENTIONS, "id_header") if (path := getattr(source, name))]
     fields = parse_fields(payload.body) if paths else None
+    texts = {}
     if task := parse_dramatiq_task(payload.body):
-        fields, paths = task, [*paths, *DRAMATIQ_FIELDS]
-    texts = {path: _format(find_field(fields, path)) for path in paths}
+        fields, texts = task, {path: _format(find_field(task, path)) for path in DRAMATIQ_FIELDS}
+    for path in paths:
+        texts[path] = _format(find_field(fields, path)) or _read_inside_header(payload.headers, path, mask)
     field_headers = [(path, HIDDEN if mask.covers(path) else text) for path, text in texts.items() if text]
     headers = (*field_headers, *payload.headers)
     return mask.apply_to_headers(headers) if mask else headers
+
+
+def _read_inside_header(headers: Headers, path: str, mask: Mask) -> str:
+    """Return a field of JSON in a header, as the masked header shows it."""
+    if "." not in path.removeprefix("$.") or HeaderFields(headers).get_value(path) is not None:
+        return ""
+    text = _format(field_paths.find_in_headers(headers, path))
+    if not text or not mask:
+        return text
+    return _format(field_paths.find_in_headers(mask.apply_to_headers(headers), path)) or HIDDEN
 
 
 def find_field(fields: Any, path: str) -> Any:
@@ -126,4 +155,16 @@ def parse_fields(body: bytes) -> Any:
 def _format(value: Any) -> str:
     """Some libraries write a stack as a list of lines."""
     lines = value if isinstance(value, list) else [value]
-    return "\n".join(line if isinstance(line, str) else exact_json.dump(line) for line in lines if line is not None)
+    return "\n".join(_format_line(line) for line in lines if line is not None)
+
+
+def _format_line(line: Any) -> str:
+    if isinstance(line, str):
+        return line
+    if isinstance(line, bytes | datetime):
+        return clean_text(line, max_length=MAX_STACK_LENGTH)
+    try:
+        return exact_json.dump(line)
+    except TypeError:
+        # A table of RabbitMQ may hold times and bytes.
+        return masking.format_header_value(line)

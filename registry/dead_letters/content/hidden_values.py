@@ -85,13 +85,17 @@ class HiddenValues:
 
     def redact(self, text: str, *, with_parts: bool = True) -> str:
         """Return the text with dots in place of each value."""
-        parts = []
-        position = 0
-        for start, end in sorted(self._find(text, with_parts=with_parts)):
-            if start >= position:
-                parts += [text[position:start], HIDDEN]
-            position = max(position, end)
-        return "".join(parts) + text[position:]
+        return _replace_spans(text, self._find(text, with_parts=with_parts))
+
+    def redact_name(self, name: str) -> str:
+        """Redact the name of a queue or topic. It keeps a few digits that are only a part of a value: the 1000 of
+        delay_1000_retry has nothing to do with c1000@example.com.
+        """
+        spans = list(self._find(name, with_parts=False))
+        for start, end in self._find(name):
+            if not (name[start:end].isdecimal() and end - start < hidden_parts.SHARED_DIGITS):
+                spans.append((start, end))
+        return _replace_spans(name, spans)
 
     def occur_in(self, text: str) -> bool:
         return any(self._find(text))
@@ -168,6 +172,16 @@ class HiddenValues:
                 if folded[start : start + length] in self._spellings:
                     candidates.add(folded[start : start + length])
         return candidates
+
+
+def _replace_spans(text: str, spans: Iterable[tuple[int, int]]) -> str:
+    parts = []
+    position = 0
+    for start, end in sorted(spans):
+        if start >= position:
+            parts += [text[position:start], HIDDEN]
+        position = max(position, end)
+    return "".join(parts) + text[position:]
 
 
 def fold_spellings(value: str) -> dict[str, str]:

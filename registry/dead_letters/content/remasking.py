@@ -18,7 +18,6 @@ from registry.support.errors import Conflict
 GROUP_COLUMNS = ("reason", "error_class", "message")
 REDACTED_SCHEMA_PROBLEM = "The details were removed, because they may quote a hidden value."
 """Replaces a schema problem, which quotes the body."""
-REFRESHING_SETTINGS = ("masked", "origin_aliases", "partitioner")
 KEY_BATCH_SIZE = 5_000
 RENAME_KEYS = """
 UPDATE registry_deadletter AS letter SET ordering_key = renamed.became
@@ -45,7 +44,7 @@ def hide_newly_masked(source: DeadLetterSource, before: Mapping[str, Any]) -> No
     if source.masked != before["masked"]:
         source.searches.all().delete()
     has_new_searchable = set(source.searchable) - set(before["searchable"])
-    if has_new_searchable or any(getattr(source, name) != before[name] for name in REFRESHING_SETTINGS):
+    if has_new_searchable or source.masked != before["masked"]:
         source.letters.filter(is_stale=False).update(is_stale=True)
         refreshing.refresh_batch(source.pk, source.letters.all())
 

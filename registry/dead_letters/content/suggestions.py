@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions, envelopes, flat_entries
+from registry.dead_letters.content import conventions, envelopes, field_paths, flat_entries
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.usual_names import ERROR_MEANINGS, find_meaning
@@ -52,12 +52,30 @@ def _list_candidates(source: DeadLetterSource, payload: PlainPayload) -> Iterato
         # Among the message's own fields, a key or a time is the message's own too.
         names += [path for path in paths if find_meaning(path) in (*ERROR_MEANINGS, "origin_header")]
     mask = Mask(source.masked)
+    for header_name, header in payload.headers:
+        fields = field_paths.open_node(header, 0)
+        if fields is header or failure_headers.is_owned(header_name):
+            continue
+        meanings = dict(_list_error_fields(header_name, fields))
+        if meanings and header_name in names:
+            names.remove(header_name)
+        yield from ((meaning, path) for meaning, path in meanings.items() if not mask.covers(path))
     for name in names:
         meaning = find_meaning(name)
         if name.lower() in ("message-id", "timestamp") and not location:
             continue
         if meaning in CONVENTIONS and meaning != "original_message_field" and not mask.covers(name):
             yield meaning, name
+
+
+def _list_error_fields(header_name: str, fields: Any) -> Iterator[tuple[str, str]]:
+    """Yield the meanings and paths in a header's JSON, such as x-failure.message or x-stamp.exceptionMessage."""
+    for inner_path in _list_paths(fields):
+        # Without the number of an element, a path means the latest one.
+        path = f"{header_name}.{inner_path.removeprefix('0.')}"
+        meaning = find_meaning(path) or find_meaning(inner_path.removeprefix("0."))
+        if inner_path and meaning in ERROR_MEANINGS:
+            yield meaning, path
 
 
 def _list_paths(node: Any, steps: tuple[str, ...] = ()) -> Iterator[str]:

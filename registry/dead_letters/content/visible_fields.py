@@ -5,12 +5,12 @@ from contextlib import suppress
 from typing import Any
 
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content import conventions, hidden_values, masking
+from registry.dead_letters.content import conventions, field_paths, hidden_values, masking
+from registry.dead_letters.content.field_paths import MAX_DEPTH
 from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.search_terms import ROOT
 from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload
 
-MAX_DEPTH = 100
 MAX_PATH_LENGTH = 200
 """Of a longer path only the end is kept, because each field below it would repeat it."""
 CUT = "\0"
@@ -85,7 +85,7 @@ class VisibleFields:
             self.closed_paths.add(path)
         if depth > MAX_DEPTH:
             return
-        if depth < masking.MAX_EMBEDDED_DEPTH and (embedded := masking.parse_embedded(node)):
+        if (embedded := field_paths.open_node(node, depth)) is not node:
             node, original = embedded, embedded if node == original else masking.parse_embedded(original)
         if node and isinstance(node, dict):
             originals = original if isinstance(original, dict) else {}

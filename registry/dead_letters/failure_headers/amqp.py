@@ -41,6 +41,7 @@ def _parse_rabbitmq(fields: HeaderFields) -> Failure:
         died_at=max(filter(None, times), default=None),
         attempts=_count_task_attempts(fields) or _count_attempts(entries),
         route=_describe_route(last),
+        expired_in=origin if reason == "expired" else "",
     )
 
 

@@ -56,6 +56,8 @@ class Failure:
     """The type of the message according to its library."""
     route: str = ""
     """The exchange and the routing keys by which it reached the origin."""
+    expired_in: str = ""
+    """The queue, if RabbitMQ's last record of a failure is an expiry. It may only have been the wait before a retry."""
 
     @property
     def failed_in(self) -> str:

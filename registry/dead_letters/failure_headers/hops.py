@@ -111,6 +111,11 @@ def read_hops(headers: Headers, broker_kind: str, own_header: str = "") -> list[
     return sorted(hops, key=lambda hop: hop.is_expiry)
 
 
+def find_last_expiry(headers: Headers) -> Hop | None:
+    """Return the RabbitMQ queue in which the message last expired."""
+    return next((hop for hop in _read_rabbitmq(HeaderFields(headers)) if hop.is_expiry), None)
+
+
 def count_expiries(headers: Headers) -> tuple[tuple[str, int], ...]:
     """Return how often the message expired in each RabbitMQ queue."""
     expiries = []

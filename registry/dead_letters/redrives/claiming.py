@@ -19,9 +19,9 @@ from registry.dead_letters.content.source_schemas import SourceSchemas, bind_mas
 from registry.dead_letters.origins import Destination, Origin
 from registry.dead_letters.redrives import messages, skipped_envelopes, targets
 from registry.dead_letters.redrives.addressees import Addressee
-from registry.dead_letters.redrives.leases import Lease, renew
+from registry.dead_letters.redrives.leases import Lease, LostLease, renew
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
-from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
+from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem, RedriveJob
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
 
@@ -97,6 +97,9 @@ def claim(lease: Lease, *, resends: bool) -> list[Claim]:
 @transaction.atomic
 def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     job = renew(lease, JobState.CANARY, JobState.RUNNING)
+    if not DeadLetterSource.objects.filter(pk=job.source_id, settings_version=job.source.settings_version).exists():
+        # The lease has the destinations and the mapping from before a change. The next one loads them anew.
+        raise LostLease
     batch_size = _compute_batch_size(lease.rate_per_minute)
     items = _choose_sendable(job, select_uncertain_items(job), batch_size) if resends else []
     items += _choose_sendable(job, select_waiting_items(job), min(batch_size - len(items), count_left_in_wave(job)))
@@ -304,10 +307,10 @@ def _decrypt_content(item: RedriveItem, cipher: SourceCipher, schemas: SourceSch
         origin = messages.send_to_choice(source, original, destination)
     topic = origin.destination.topic if origin.destination else source.topic
     if origin.conflict != "":
-        conflict = origin.conflict and bind_mask(source, original).redact(origin.conflict)
-        raise Conflict(targets.explain_skipped(source, conflict, ""), "")
+        conflict = origin.conflict and bind_mask(source, original).values.redact_name(origin.conflict)
+        raise Conflict(targets.explain_skipped(source, conflict, "", letter=item.letter), "")
     if topic not in job.topics:
-        raise Conflict(targets.explain_skipped(source, "", topic), "")
+        raise Conflict(targets.explain_skipped(source, "", topic, letter=item.letter), "")
     payload, wire_id = messages.choose_content(item.letter, original, item.edit, cipher)
     payload = messages.open_envelope(payload, schemas, sends_envelopes=job.sends_envelopes)
     body_hash = messages.hash_body(source, payload.body, cipher)

@@ -10,7 +10,8 @@ from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.dead_letters import edits, ledger, second_person
-from registry.dead_letters.collection import refreshing
+from registry.dead_letters.collection import refreshing, rereading
+from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import jobs, skipped_envelopes, stored_selectors, targets, twins
 from registry.dead_letters.redrives.leases import Lease, LostLease, renew
 from registry.dead_letters.redrives.route import Route, is_few, load_routes
@@ -40,7 +41,9 @@ def gather(lease: Lease, until: float) -> None:
 def _refresh_chunk(job: RedriveJob) -> bool:
     """Refresh stale messages, because their errors decide whether they are sent. Return whether there were any."""
     stale = DeadLetter.objects.filter(source=job.source, is_stale=True).of_state(LetterState.OPEN)
-    return stale.exists() and bool(refreshing.refresh_batch(job.source_id, stale))
+    if stale.exists() and refreshing.refresh_batch(job.source_id, stale):
+        return True
+    return rereading.mark_next(job.source_id)
 
 
 @transaction.atomic
@@ -64,6 +67,8 @@ def _gather_chunk(lease: Lease, routes: list[Route]) -> bool:
     if not letters:
         _finish_gathering(job, routes)
         return False
+    if _has_stale(job, letters):
+        return True
     now = timezone.now()
     newest_edits = _load_newest_edits(letters)
     notes = _explain_skipped(job, routes, letters)
@@ -84,6 +89,13 @@ def _gather_chunk(lease: Lease, routes: list[Route]) -> bool:
     return True
 
 
+def _has_stale(job: RedriveJob, letters: list[Any]) -> bool:
+    """Whether a destination or the mapping was changed since `_refresh_chunk`."""
+    chunk = DeadLetter.objects.filter(pk__in=[letter.pk for letter in letters])
+    has_stale = chunk.filter(rereading.build_live_stale_condition(job.source_id)).exists()
+    return has_stale and not payloads.find_decryption_problem(job.source)
+
+
 def _load_newest_edits(letters: Iterable[DeadLetter]) -> dict[int, int]:
     """Return the newest edit of each message. The messages are locked, so edits saved while waiting for the lock are
     included.
@@ -94,7 +106,7 @@ def _load_newest_edits(letters: Iterable[DeadLetter]) -> dict[int, int]:
 def _explain_skipped(job: RedriveJob, routes: list[Route], letters: list[Any]) -> dict[int, str]:
     """Return why messages aren't sent, by their keys."""
     notes = {
-        letter.pk: targets.explain_skipped(job.source, letter.origin_conflict, letter.target)
+        letter.pk: targets.explain_skipped(job.source, letter.origin_conflict, letter.target, letter=letter)
         for letter in letters
         if letter.target not in job.topics
     }

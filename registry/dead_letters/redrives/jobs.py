@@ -98,11 +98,13 @@ def create_draft(
     needs_evidence: bool = False,
     consumer_groups: Mapping[str, str] | None = None,
     starts: bool = False,
+    plans: list[Plan] | None = None,
     by: Person,
 ) -> RedriveJob:
     """Create a redrive with its current plan. The same idempotency key returns the same redrive, and starts it once.
 
-    Without `destination`, it sends to the one that most of the messages have.
+    Without `destination`, it sends to the one that most of the messages have. `plans` are those that the caller has
+    just made for the same request, with a preview of destinations for which the messages are still being reread.
     """
     permissions.require_redriver(by)
     selector = selector if isinstance(selector, Selector) else Selector.read(selector, by=by)
@@ -115,7 +117,7 @@ def create_draft(
     if isinstance(stop_percent, bool) or not 1 <= stop_percent <= 100:
         validator.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
     choices = targets.choose_defaults(source, destination) if choices is None else choices
-    plans = make_plans(
+    plans = plans or make_plans(
         source,
         selector,
         list(dict.fromkeys([destination, *further_destinations])),

@@ -15,7 +15,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import guarantees, second_person
-from registry.dead_letters.collection import refreshing
+from registry.dead_letters.collection import refreshing, rereading
 from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.readers import Audience
 from registry.dead_letters.content import payloads
@@ -35,7 +35,7 @@ WAVE_SECONDS = 30
 """About how long one of the first two waves takes, if the consumer is quick."""
 UNKNOWN_PLACE = "an unknown place"
 MAX_LISTED = 20
-MAX_REFRESHED_BATCHES = 4
+MAX_REFRESHED_BATCHES = 5
 State = DeadLetter.State
 # Only looks up the last processed message of each ordering key, so that each key is read once, however many messages it
 # has. The keys carry their messages' times: PostgreSQL expects few messages, and would join the two in a nested loop.
@@ -339,10 +339,11 @@ class _Tally(NamedTuple):
     stale: int
 
 
-def refresh_stale(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> None:
+def _refresh_stale(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> None:
     """Compare some of the stale messages with the source's settings at once. A worker does the rest."""
+    stale = letters.filter(rereading.build_live_stale_condition(source.pk))
     for _ in range(MAX_REFRESHED_BATCHES):
-        if not letters.filter(is_stale=True).exists() or not refreshing.refresh_batch(source.pk, letters):
+        if not stale.exists() or not refreshing.refresh_batch(source.pk, letters):
             return
 
 
@@ -351,11 +352,10 @@ def _count_origins(
 ) -> list[_Tally]:
     """Count the messages by what their origin means, after some stale ones were refreshed."""
     counts = letters.annotate(target=target).values_list("origin_conflict", "target")
-    rows = counts.annotate(
-        Count("pk"), envelopes=Count("pk", filter=is_skipped), stale=Count("pk", filter=Q(is_stale=True))
-    )
+    is_stale = rereading.build_live_stale_condition(source.pk)
+    rows = counts.annotate(Count("pk"), envelopes=Count("pk", filter=is_skipped), stale=Count("pk", filter=is_stale))
     if any(stale for *_, stale in rows):
-        refresh_stale(source, letters)
+        _refresh_stale(source, letters)
         rows = rows.all()
     return [_Tally(*row) for row in rows]
 

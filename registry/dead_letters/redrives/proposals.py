@@ -15,7 +15,7 @@ from registry.dead_letters.content import payloads, suggestions
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.redrives import targets
-from registry.dead_letters.redrives.plan import MAX_LETTERS, refresh_stale
+from registry.dead_letters.redrives.plan import MAX_LETTERS
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload, Person, SourceDestination
 from registry.support.sealing import SourceCipher
 from registry.support.shortening import shorten, widen
@@ -52,11 +52,12 @@ class Question:
     """A header or field that seems to name the origin, but isn't mapped."""
     fallback: str = ""
     """Where the messages go without an answer; "" if they stay open."""
+    is_origin_guessed: bool = False
+    """Whether they only waited in `origin`, as far as is known."""
 
 
 def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> list[Question]:
     """Return the largest sets of these open messages that have no destination. It may ask the broker."""
-    refresh_stale(source, letters)
     unrouted = DeadLetter.objects.filter(pk__in=letters.exclude(origin_conflict="").values("pk")[:MAX_LETTERS])
     columns = ("origin_conflict", "origin", "consumer", "group")
     rows = unrouted.order_by().values_list(*columns).annotate(count=Count("pk"), example=Max("pk")).order_by("-count")
@@ -82,6 +83,8 @@ def list_questions(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> l
     causes = DeadLetterGroup.objects.in_bulk([cause_ids[question.key] for question in questions])
     for question in questions:
         question.cause = causes.get(cause_ids[question.key])
+        if question.key.startswith(targets.ORIGIN) and BROKERS[source.broker.kind].has_routing_keys:
+            question.is_origin_guessed = not DeadLetter.objects.get(pk=question.example).is_origin_known
         question.options += tuple(proposer.list_options(question))
         if not question.origin:
             question.origin_header = _suggest_origin_header(source, question.example)
@@ -145,6 +148,7 @@ def accept(source: DeadLetterSource, questions: list[Question], *, by: Person) -
             by=by,
         )
     source.allowed_destinations = list(source.destinations.all())
+    source.refresh_from_db(fields=("settings_version", "reread_below"))
     unknown_origins = (question for question in questions if not question.key.startswith(targets.ORIGIN))
     return {question.key: question.answer.topic for question in unknown_origins if question.answer}
 
@@ -206,6 +210,8 @@ class Proposer:
         return "" if self.source.topic else hint
 
     def list_options(self, question: Question) -> list[Option]:
+        if question.is_origin_guessed:
+            return self._propose_after_wait(question)
         if question.key.startswith(targets.ORIGIN):
             return self._propose_origin(question)
         queues = self._list_bound_queues(question) if question.cause else self.finder.failure_origins
@@ -220,6 +226,18 @@ class Proposer:
             for topic in dict.fromkeys([*queues, *self.kinds])
             if topic != self.source.place
         ]
+
+    def _propose_after_wait(self, question: Question) -> list[Option]:
+        """The queues to which the wait queue passes its messages, and those that are destinations already."""
+        if HIDDEN in question.origin:
+            return []
+        next_queues = self.finder.list_next_queues(self._load_hop(question.example))
+        options = []
+        for topic in dict.fromkeys([*next_queues, *self.kinds]):
+            if topic not in (self.source.place, question.origin):
+                hint = self._limit_hint("They went there after the wait.") if next_queues == [topic] else ""
+                options.append(Option(topic, self._get_kind(topic), hint, question.origin, question.consumer))
+        return options
 
     def _propose_origin(self, question: Question) -> list[Option]:
         """The queue or topic in which the messages failed, or the NATS stream of their subject."""

@@ -14,6 +14,7 @@ from django.utils.dateparse import parse_datetime
 from psycopg.errors import QueryCanceled
 
 from registry.dead_letters import sources
+from registry.dead_letters.collection import rereading
 from registry.dead_letters.content import content_search, search_terms
 from registry.dead_letters.content.term_matching import GRAMMAR
 from registry.design.record.findings import Problem
@@ -200,7 +201,8 @@ class Selector:
         """Count the messages that `facts` can't find, up to MAX_COUNTED: their fields aren't read, or not yet."""
         if not self.facts:
             return 0
-        letters = DeadLetter.objects.filter(Q(is_stale=True) | Q(has_unread_fields=True), source=source)
+        is_stale = rereading.build_stale_condition(source)
+        letters = DeadLetter.objects.filter(is_stale | Q(has_unread_fields=True), source=source)
         return letters.order_by()[:MAX_COUNTED].count()
 
     def load_page(

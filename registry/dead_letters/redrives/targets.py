@@ -64,11 +64,12 @@ def get_choice(letter: DeadLetter, choices: Choices) -> str:
     return choices.get(build_key(None, letter.origin, letter.group_id)) or choices.get(ANY, "")
 
 
-def explain_skipped(source: DeadLetterSource, conflict: str | None, topic: str) -> str:
+def explain_skipped(source: DeadLetterSource, conflict: str | None, topic: str, *, letter: DeadLetter) -> str:
     if topic:
         return f"Its destination is {topic}, which is not part of this redrive."
     if not conflict:
         return "It doesn't say where it failed, and no destination was chosen for it."
+    origin = f"It failed in {conflict}" if letter.is_origin_known else f"It last waited in {conflict}"
     if source.allowed_destinations or not source.topic:
-        return f"It failed in {conflict}, for which this source has no destination."
-    return f"It failed in {conflict}, but this source sends to {source.topic}."
+        return f"{origin}, for which this source has no destination."
+    return f"{origin}, but this source sends to {source.topic}."

@@ -16,6 +16,9 @@ from .sources import DeadLetterSource
 
 GENERATED_ID = "reg:"
 """Begins the ID that the registry gives to a message without one."""
+EXPIRED = "expired"
+"""RabbitMQ's reason for a message that outlived its TTL."""
+UNKNOWN_CAUSE = "Cause not known"
 _PLACEHOLDER = re.compile("<(?:url|email|uuid|time|ip|hex|text|id|key|value|ref|n)>")
 _WORD = re.compile(r"(?<![\w'])[^\W\d_]{2,}")
 """A word that isn't quoted."""
@@ -26,13 +29,41 @@ def strip_package(error_class: str) -> str:
     return qualified_name[1] if qualified_name else error_class
 
 
-class DeadLetterGroup(models.Model):
+class GuessedFailure(models.Model):
+    """Says which details of a failure only rest on an expiry that nothing confirms: see `content.expiries`.
+
+    The API and redrives use such details, but pages don't show them. Earlier releases left both fields null.
+    """
+
+    reason = models.CharField(max_length=100, blank=True)
+    is_reason_guessed = models.BooleanField(null=True)
+    is_origin_guessed = models.BooleanField(null=True)
+
+    class Meta:
+        abstract = True
+
+    @property
+    def known_reason(self) -> str:
+        return self.reason if self.is_reason_known else ""
+
+    @property
+    def is_reason_known(self) -> bool:
+        return self._is_known(is_guessed=self.is_reason_guessed)
+
+    @property
+    def is_origin_known(self) -> bool:
+        return self._is_known(is_guessed=self.is_origin_guessed)
+
+    def _is_known(self, *, is_guessed: bool | None) -> bool:
+        return self.reason != EXPIRED if is_guessed is None else not is_guessed
+
+
+class DeadLetterGroup(GuessedFailure):
     """Dead letters of a source with the same cause: one error, ignoring the parts that differ from case to case."""
 
     source = models.ForeignKey(DeadLetterSource, on_delete=models.PROTECT, related_name="groups")
     key = models.CharField(max_length=32)
     error_class = models.CharField(max_length=300, blank=True)
-    reason = models.CharField(max_length=100, blank=True)
     message = models.CharField(max_length=300, blank=True)
     """The normalized error message, which is also shown to people who may not read messages."""
     root_class = models.CharField(max_length=300, blank=True, db_default="")
@@ -65,19 +96,23 @@ class DeadLetterGroup(models.Model):
     def title(self) -> str:
         """The class of the root exception without its package, or else the error, or the broker's reason."""
         error_class = strip_package(self.root_class or self.error_class)
-        return error_class or self.summary or self.reason or "Unknown cause"
+        return error_class or self.summary or self.known_reason or UNKNOWN_CAUSE
 
     @property
     def summary(self) -> str:
-        """The error in words, with an ellipsis for each part that differs from case to case."""
+        """The error in words, with an ellipsis for each part that differs from case to case; "" without words."""
         text, placeholder_count = _PLACEHOLDER.subn("…", self.message)
         if placeholder_count and not _WORD.search(text):
-            return "Error that only quotes values"
+            return ""
         return text
 
     @property
     def is_cause_unknown(self) -> bool:
-        return not (self.root_class or self.error_class or self.message or self.reason)
+        return not (self.root_class or self.error_class or self.summary or self.known_reason)
+
+    @property
+    def failed_in(self) -> str:
+        return self.consumer if self.is_origin_known else ""
 
 
 class GroupHour(models.Model):
@@ -140,7 +175,7 @@ class DeadLetterQuerySet(models.QuerySet["DeadLetter"]):
         return letters.filter(died_at__lte=until) if until else letters
 
 
-class DeadLetter(models.Model):
+class DeadLetter(GuessedFailure):
     """A message that its consumer could not process. Its row outlives its payload, until an operator deletes it."""
 
     class State(models.TextChoices):
@@ -188,7 +223,6 @@ class DeadLetter(models.Model):
     is_result_unknown = models.BooleanField(default=False, db_default=False)
     """Whether the message is uncertain although the broker confirmed it: nothing shows that it was processed."""
 
-    reason = models.CharField(max_length=100, blank=True)
     error_class = models.CharField(max_length=300, blank=True)
     message = models.CharField(max_length=2_000, blank=True)
     origin = models.CharField(max_length=300, blank=True)
@@ -207,6 +241,8 @@ class DeadLetter(models.Model):
     """Whether the columns have to be computed from the payload again, because the source's settings changed or an
     earlier version collected the message.
     """
+    settings_version = models.PositiveIntegerField(default=0, db_default=0)
+    """The source's `settings_version` with which the columns were computed."""
     has_unread_fields = models.BooleanField(default=False, db_default=True)
     """Whether the body couldn't be read as fields. It is read again when new schemas arrive."""
     attempts = models.PositiveIntegerField(null=True)
@@ -303,6 +339,18 @@ class DeadLetter(models.Model):
                 "source", "error_class", "event_type", OpClass("facts", name="jsonb_path_ops"), name="letter_found_by"
             ),
         )
+
+    @property
+    def title(self) -> str:
+        return self.error_class or self.message or self.known_reason or UNKNOWN_CAUSE
+
+    @property
+    def is_cause_unknown(self) -> bool:
+        return not (self.error_class or self.message or self.known_reason)
+
+    @property
+    def known_origin(self) -> str:
+        return self.origin if self.is_origin_known else ""
 
     @property
     def own_id(self) -> str:

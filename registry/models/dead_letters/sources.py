@@ -110,6 +110,14 @@ class DeadLetterSource(models.Model):
     """Whether a Redis entry also loses its mapped failure fields. Only an upgrade straight from 0.6.0 turns it on."""
     is_regrouping = models.BooleanField(default=False, db_default=False)
     """Whether stale messages also get their cause anew."""
+    settings_version = models.PositiveIntegerField(default=0, db_default=0)
+    """Rises with each change for which the stored messages are read again: see `collection.rereading`."""
+    reread_below = models.BigIntegerField(null=True)
+    """The worker has yet to reach the messages with a lower ID than this. Null when all have been read again."""
+    expiring_queues = ArrayField(models.CharField(max_length=300), default=list, db_default=[])
+    """The queues of which the broker has confirmed that it moves their expired messages here."""
+    expiries_checked_at = models.DateTimeField(null=True)
+    """When the broker was last asked about the expiries of stored messages."""
     schemas_hash = models.CharField(max_length=64, blank=True, db_default="")
     """The hash of the design's schemas with which stored messages were last decoded."""
     retention_days = models.PositiveSmallIntegerField(default=DEFAULT_RETENTION_DAYS)
@@ -206,6 +214,10 @@ class DeadLetterSource(models.Model):
     def allowed_destinations(self) -> list["SourceDestination"]:
         """Loaded once, because each message of a batch is compared with them."""
         return list(self.destinations.all())
+
+    @property
+    def is_being_reread(self) -> bool:
+        return self.reread_below is not None or self.is_regrouping
 
     @property
     def error_headers(self) -> tuple[str, str, str]:

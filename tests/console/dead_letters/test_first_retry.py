@@ -98,12 +98,12 @@ def test_a_way_back_that_leads_elsewhere_is_ignored(source, lead, target):
 def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, letter, lead, ops_on_call):
     letter_url, source_url = reverse("letter", args=[letter.pk]), reverse("source", args=[source.pk])
     for url in (source_url, reverse("cause", args=[source.pk, letter.group_id]), letter_url):
-        assert "to name yours under Header mapping" in text(sign_in(ops_on_call).get(url))
-        assert "for the error and the origin under Header mapping" in text(sign_in(lead).get(url))
+        assert "under Header mapping" in text(sign_in(ops_on_call).get(url))
+        assert "writes its error: Header mapping" in text(sign_in(lead).get(url))
     page = follow(lead, sign_in(lead).get(letter_url), "Header mapping")
     saved = submit(lead, page, "conventions", error_message_header="acme-error", origin_header="acme-from")
     assert "Mailbox full" in text(follow(lead, saved, "Back to the queue"))
-    assert "Unknown cause" not in text(sign_in(lead).get(letter_url))
+    assert "Cause not known" not in text(sign_in(lead).get(letter_url))
     letter.refresh_from_db()
     assert f"2 to {TOPIC}" in text(open_dialog(lead, source, group=letter.group_id))
 

@@ -207,9 +207,9 @@ def test_celery_tasks_are_separate_causes_with_their_own_ids(source):
         ({"error": b"No price for article 77"}, "No price for article …"),
         ({"reason": "retry", "X-Error": "No price", "x-death": [{"reason": "rejected", "queue": "q"}]}, "No price"),
         ({"errorType": "shop.NoPrice", "error_message": "77"}, "NoPrice"),
-        ({"error": "'price'"}, "Error that only quotes values"),
-        ({"error": "{'kim@example.com': (550, b'unknown')}"}, "Error that only quotes values"),
-        ({"error": True, "error-count": "3"}, "Unknown cause"),
+        ({"error": "'price'"}, "Cause not known"),
+        ({"error": "{'kim@example.com': (550, b'unknown')}"}, "Cause not known"),
+        ({"error": True, "error-count": "3"}, "Cause not known"),
     ],
 )
 def test_plain_headers_give_a_cause_in_words(source, ops, headers, title):
@@ -232,4 +232,4 @@ def test_an_old_group_of_unread_errors_is_not_named_after_one_of_them(source):
     source.groups.update(key=compute_group_key(Failure()), message="", example="")
     source.letters.update(is_stale=True, message="")
     refreshing.refresh_all()
-    assert (source.letters.get().message, source.groups.get().title) == ("No price", "Unknown cause")
+    assert (source.letters.get().message, source.groups.get().title) == ("No price", "Cause not known")

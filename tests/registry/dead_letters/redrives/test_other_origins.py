@@ -108,8 +108,8 @@ def test_messages_of_an_earlier_version_are_checked_before_they_are_planned(
     collect(source, stream.name, *["payments"] * 6)
     DeadLetter.objects.update(is_stale=True, origin_conflict=None)
     first_plan = plan.make_plan(source, Selector(), by=ops_on_call)
-    assert first_plan.refusals == ("3 of these messages are still being checked. Try again in a minute.",)
-    assert refreshing.refresh_all() == 3
+    assert first_plan.refusals == ("2 of these messages are still being checked. Try again in a minute.",)
+    assert refreshing.refresh_all() == 2
     second_plan = plan.make_plan(source, Selector(), by=ops_on_call)
     assert (second_plan.refusals, second_plan.sending, second_plan.from_elsewhere) == ((), 1, 6)
 
