@@ -2,23 +2,23 @@
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
 from http import HTTPStatus
 from typing import Any
+from urllib.parse import urlencode
 
-from django.contrib import messages
+from django.db.models import QuerySet
 from django.http import HttpResponse
-from django.shortcuts import get_object_or_404, redirect, render
+from django.shortcuts import get_object_or_404, render
+from django.urls import reverse
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_http_methods, require_safe
+from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
-from console.dead_letters import causes, edit_diffs, letter_history
+from console.dead_letters import edit_diffs, letter_body, letter_headers, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import find_clauses
 from console.error_pages import get_status, list_problems
-from console.forms.action_forms import ActionForm, NumberField, TextField, TextListField
 from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
@@ -27,60 +27,25 @@ from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import actions, duplicates, edits, failure_headers, lineages, sources
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.hidden_values import HiddenValues
-from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader
-from registry.dead_letters.edits import EditedMeanwhile, EditStart
+from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader, MaskedPayload
 from registry.dead_letters.redrives.route import load_route
-from registry.document.text import visible_text
 from registry.models import DeadLetter, LetterNote, Person, RedriveAttempt
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import Conflict, DomainError
 from registry.support.shortening import shorten
 
-EDIT_TEMPLATE = "console/dead_letters/edit.html"
 MAX_COMPARED = 3
 MAX_HIDDEN = 500
 """The maximum number of a message's hidden values that can be selected. To see more, download the message."""
 MAX_MOVES = 100
 MAX_NOTES = 200
 MAX_LINEAGE = 20
-BLANK_ROWS = 2
+TABS = {"body": "Body", "headers": "Headers", "details": "Details", "history": "History"}
 TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 """The header of W3C Trace Context, with the ID of the trace."""
 State = DeadLetter.State
 DECIDABLE_STATES = (State.OPEN, State.PUBLISHED, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
 """The states in which a user can decide about a message and give a reason."""
-
-
-@dataclass(frozen=True, slots=True)
-class FormRow:
-    """A header in the form for editing a message."""
-
-    name: str
-    value: str
-    fixed_because: str = ""
-    is_locked: bool = False
-    is_new: bool = False
-    is_left_out: bool = False
-
-    @property
-    def has_lines(self) -> bool:
-        """Whether the value needs a multi-line control, because a single-line one would lose its line breaks."""
-        return "\n" in self.value
-
-
-BLANK = FormRow("", "", is_new=True)
-
-
-class EditForm(ActionForm):
-    body = TextField(default=None)
-    name = TextListField()
-    value = TextListField()
-    leave = TextListField()
-    """The positions of the headers that are removed."""
-    reason = TextField()
-    is_new_event = TextField()
-    base = NumberField()
-    seen = NumberField()
 
 
 @never_cache
@@ -91,7 +56,7 @@ def letter(request: PageRequest, letter: int) -> HttpResponse:
 
 
 def get_readable_letter(key: int, by: Person) -> DeadLetter:
-    related = ("source__integration__in_force", "source__broker__environment", "assignee")
+    related = ("source__integration__in_force", "source__broker__environment", "assignee", "group")
     return get_object_or_404(permissions.select_readable_letters(by).select_related(*related), pk=key)
 
 
@@ -101,64 +66,42 @@ def render_page(
     *,
     action: str = "",
     typed: FormData | None = None,
-    revealed: str = "",
+    revealed: str | None = None,
     refusal: DomainError | None = None,
 ) -> HttpResponse:
-    context = _build_context(dead_letter, get_user(request)) | {"posted": typed or {}, "act": action, "problems": []}
-    context["list_query"] = LetterFilters.from_query(request.GET, dead_letter.source).query
-    context |= {"revealed": revealed[:MAX_SHOWN_LENGTH], "revealed_size": len(revealed)}
-    if refusal:
-        context |= {"problems": list_problems(refusal), "refused_at": _locate_error(context)}
-    status = get_status(refusal) if refusal else HTTPStatus.OK
-    return render(request, "console/dead_letters/letter.html", context, status=status)
-
-
-@never_cache
-@require_http_methods(["GET", "HEAD", "POST"])
-def edit(request: PageRequest, letter: int) -> HttpResponse:
-    """Edit the content to be redriven, starting from the previous edit or from the original message."""
+    """Render the message's own page with all its parts, or one part for the pane beside a queue's list."""
     by = get_user(request)
-    dead_letter = get_object_or_404(DeadLetter.objects.select_related("source__integration__in_force"), pk=letter)
-    permissions.require_letter_editor(by)
-    if request.method == "POST":
-        return _save_edit(request, dead_letter, by)
-    edits.require_editable(dead_letter)
-    requested_base = request.GET.get("from", "")
-    start = edits.start(
-        dead_letter, base=edits.ORIGINAL if requested_base == "original" else parse_number(requested_base), by=by
-    )
-    seen = start.newest.pk if start.newest else edits.ORIGINAL
-    return render(request, EDIT_TEMPLATE, _build_form_context(dead_letter, start, seen=seen))
-
-
-def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
-    """Save the edit. If it is refused, show the form again with the typed values and the problems."""
-    typed = EditForm.read(request)
-    headers, body = _parse_headers(typed), typed["body"]
-    base, seen = typed["base"] or edits.ORIGINAL, typed["seen"] or edits.ORIGINAL
-    try:
-        edits.edit(
-            dead_letter,
-            body=body,
-            headers=headers,
-            reason=typed["reason"],
-            is_new_event=bool(typed["is_new_event"]),
-            base=base,
-            seen=seen,
-            by=by,
-        )
-    except EditedMeanwhile as conflict:
-        theirs = edits.start(dead_letter, base=conflict.newest.pk, by=by)
-        rows = edit_diffs.build_rows(edits.compare_input(theirs, body, headers))
-        start = edits.start(dead_letter, base=base, by=by)
-        context = _build_form_context(dead_letter, start, seen=conflict.newest.pk, typed=typed)
-        context |= {"clash": conflict, "rows": rows, "problems": []}
-        return render(request, EDIT_TEMPLATE, context, status=get_status(conflict))
-    except DomainError as error:
-        context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, typed=typed)
-        return render(request, EDIT_TEMPLATE, context | {"problems": list_problems(error)}, status=get_status(error))
-    messages.success(request, "Saved. A redrive sends the edited message.")
-    return redirect("letter", dead_letter.pk)
+    content = contents.get_masked_content(dead_letter, by=by)
+    list_query = LetterFilters.from_query(request.GET, dead_letter.source).query
+    place = {name: request.GET[name] for name in ("message", "cursor") if request.htmx and request.GET.get(name)}
+    url = f"{reverse('letter', args=[dead_letter.pk])}?" + "&".join(filter(None, [list_query, urlencode(place)]))
+    may_reveal = permissions.may_reveal(by)
+    chosen_path = typed["path"] if typed and action == "reveal" else _find_asked_path(request, content)
+    reveals = _build_reveals(content, url, chosen_path, revealed) if may_reveal else letter_body.Reveals()
+    context = _describe_summary(dead_letter, content, by) | {
+        "list_query": list_query,
+        "url": url,
+        "may_reveal": may_reveal,
+        "reveals": reveals,
+        "revealed_size": len(revealed or ""),
+        "posted": typed or {},
+        "act": action,
+        "problems": list_problems(refusal) if refusal else [],
+    }
+    tab = request.GET.get("tab", "") if request.htmx else ""
+    if tab not in TABS:
+        tab = ""
+    if tab in ("", "body"):
+        context["body"] = letter_body.build(content, reveals)
+    if tab in ("", "headers"):
+        context["header_rows"] = [letter_headers.build_row(header, reveals) for header in context["headers"]]
+    if tab in ("", "details"):
+        context |= _describe_details(dead_letter, content)
+    if tab in ("", "history"):
+        context |= _describe_history(dead_letter)
+    template = "console/dead_letters/letter/pane.html" if tab else "console/dead_letters/letter/page.html"
+    status = get_status(refusal) if refusal else HTTPStatus.OK
+    return render(request, template, context | {"tab": tab, "tabs": TABS}, status=status)
 
 
 @never_cache
@@ -180,60 +123,76 @@ def build_download(dead_letter: DeadLetter, body: bytes) -> HttpResponse:
     return HttpResponse(body, content_type="application/octet-stream", headers=headers)
 
 
-def _locate_error(context: dict[str, Any]) -> str:
-    """Return where on the page to show an error: next to the form it is about, if that form is on the page."""
-    forms = {"reveal": ("hidden", context["hidden"]), "download": ("body", context["source"].masked)}
-    place, is_on_page = forms.get(context["act"], ("top", False))
-    return place if is_on_page and context["may_reveal"] and context["content"].form != "gone" else "top"
+def _find_asked_path(request: PageRequest, content: MaskedPayload) -> str:
+    """An address names a masked value by its position, because a path can be too long for one."""
+    position = parse_number(request.GET.get("reveal", "")) or 0
+    return content.hidden[position - 1] if 0 < position <= len(content.hidden) else ""
 
 
-def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
-    """Return the template context of a message's page."""
-    content = contents.get_masked_content(dead_letter, by=by)
-    integration = dead_letter.source.integration
-    design = integration.in_force if integration else None
+def _build_reveals(content: MaskedPayload, url: str, chosen_path: str, revealed: str | None) -> letter_body.Reveals:
+    paths = shorten(content.hidden, MAX_HIDDEN, "hidden values")
+    urls = {path: f"{url}&reveal={position}#reveal" for position, path in enumerate(paths, start=1)}
+    # Browsers normalize the line breaks in a header's name.
+    own_paths = {normalize_like_browser(path): path for path in content.hidden}
+    if chosen_path not in content.hidden:
+        chosen_path = own_paths.get(normalize_like_browser(chosen_path), "")
+    if chosen_path:
+        urls.setdefault(chosen_path, url)
+    return letter_body.Reveals(urls, chosen_path, None if revealed is None else revealed[:MAX_SHOWN_LENGTH])
+
+
+def _describe_summary(dead_letter: DeadLetter, content: MaskedPayload, by: Person) -> dict[str, Any]:
+    """What stands above every part: the error, the warnings and the actions."""
     route = load_route(dead_letter.source, dead_letter.destination)
+    clauses = find_clauses(route, [dead_letter.pk]) if route.has_error_table else {}
     failures = lineages.select_failures([dead_letter])
-    attempts = RedriveAttempt.objects.filter(letter__in=failures).select_related("item__job__requested_by")
-    attempts = attempts.defer("item__job__plan")
     return {
         "letter": dead_letter,
         "source": dead_letter.source,
-        "clause": find_clauses(route, [dead_letter.pk]).get(dead_letter.pk),
+        "clause": clauses.get(dead_letter.pk),
         "content": content,
-        "meaning": failure_headers.explain_reason(content.failure.reason),
-        "headers": [causes.build_row(header) for header in content.headers if header.name != REDIS_FIELDS],
-        "facts": {
-            name: dead_letter.facts[name]
-            for name in sources.list_searchable_names(dead_letter.source)
-            if name in dead_letter.facts
-        },
-        "trace": _find_trace_id(content.headers),
-        "tracing": design.record.monitoring.tracing if design else None,
-        "hidden": [
-            (path, visible_text.replace_with_code_points(path))
-            for path in shorten(content.hidden, MAX_HIDDEN, "hidden values")
-        ],
-        "moves": letter_history.build_steps(
-            shorten(dead_letter.moves.select_related("by").order_by("-version"), MAX_MOVES, "steps of its history")
-        ),
-        "notes": _list_notes(dead_letter, content.values, by),
+        "headers": [header for header in content.headers if header.name != REDIS_FIELDS],
         "latest": failures.exclude(state=State.RETURNED).order_by("-twin_id", "-pk").first,
+        "last_attempt": _select_attempts(dead_letter).first if dead_letter.is_result_unknown else None,
         "has_other_first_body": _has_other_first_body(dead_letter),
         **_describe_twin(dead_letter, by),
+        "notes": _list_notes(dead_letter, content.values, by),
         "edits": _list_edits(dead_letter, content.values, by),
-        "tries": [
-            (attempt, letter_history.describe_outcome(attempt))
-            for attempt in shorten(attempts.order_by("-claimed_at", "-number"), MAX_MOVES, "attempts")
-        ],
         "is_sent": dead_letter.state in (State.PUBLISHED, State.UNCERTAIN, State.RESOLVED, State.PRESUMED_RESOLVED),
-        "lineage": _list_lineage(dead_letter),
         "may_keep": lambda: permissions.may_manage_sources(by, dead_letter.source.owner),
         "may_redrive": permissions.may_redrive(by),
         "may_reopen": dead_letter.state in actions.REOPENABLE and content.form != "gone" and not dead_letter.twin_id,
         "is_decided_on": dead_letter.state in DECIDABLE_STATES,
-        "may_reveal": permissions.may_reveal(by),
     }
+
+
+def _describe_details(dead_letter: DeadLetter, content: MaskedPayload) -> dict[str, Any]:
+    integration = dead_letter.source.integration
+    design = integration.in_force if integration else None
+    names = sources.list_searchable_names(dead_letter.source)
+    return {
+        "meaning": failure_headers.explain_reason(content.failure.reason),
+        "facts": {name: dead_letter.facts[name] for name in names if name in dead_letter.facts},
+        "trace": _find_trace_id(content.headers),
+        "tracing": design.record.monitoring.tracing if design else None,
+    }
+
+
+def _describe_history(dead_letter: DeadLetter) -> dict[str, Any]:
+    moves = shorten(dead_letter.moves.select_related("by").order_by("-version"), MAX_MOVES, "steps of its history")
+    attempts = shorten(_select_attempts(dead_letter), MAX_MOVES, "attempts")
+    return {
+        "moves": letter_history.build_steps(moves),
+        "tries": [(attempt, letter_history.describe_outcome(attempt)) for attempt in attempts],
+        "lineage": _list_lineage(dead_letter),
+    }
+
+
+def _select_attempts(dead_letter: DeadLetter) -> QuerySet[RedriveAttempt]:
+    attempts = RedriveAttempt.objects.filter(letter__in=lineages.select_failures([dead_letter]))
+    return (
+        attempts.select_related("item__job__requested_by").defer("item__job__plan").order_by("-claimed_at", "-number")
+    )
 
 
 def _list_notes(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> list[tuple[LetterNote, str]]:
@@ -290,40 +249,3 @@ def _list_edits(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> li
     older = all_edits.defer("body", "headers")[MAX_COMPARED:] if len(newest) == MAX_COMPARED else []
     diffs = edits.diff_edits(dead_letter, newest, by=by) if newest else {}
     return edit_diffs.describe_edits([*newest, *older], diffs, hidden)
-
-
-def _build_form_context(
-    dead_letter: DeadLetter, start: EditStart, *, seen: int, typed: FormData | None = None
-) -> dict[str, Any]:
-    """Return the form's context: the starting values of an edit, or the typed values."""
-    fields = [FormRow(header.name, header.value, header.fixed_because, header.is_locked) for header in start.headers]
-    body = normalize_like_browser(start.payload.body)
-    if typed is not None:
-        fields_by_index = dict(enumerate(fields))
-        left_out = typed["leave"]
-        fields = [
-            replace(fields_by_index.get(index, BLANK), name=name, value=value, is_left_out=str(index) in left_out)
-            for index, (name, value) in enumerate(_parse_rows(typed))
-        ]
-        if typed["body"] is not None:
-            body = normalize_like_browser(typed["body"])
-    blank = [BLANK] * max(0, BLANK_ROWS - sum(field.is_new for field in fields))
-    return {
-        "letter": dead_letter,
-        "source": dead_letter.source,
-        "start": start,
-        "seen": seen,
-        "body": body,
-        "headers": [*fields, *blank],
-        "posted": typed or {},
-    }
-
-
-def _parse_rows(typed: FormData) -> list[tuple[str, str]]:
-    return list(zip(typed["name"], typed["value"], strict=False))
-
-
-def _parse_headers(typed: FormData) -> list[tuple[str, str]]:
-    """Return the typed headers without removed and empty ones."""
-    left_out = typed["leave"]
-    return [row for index, row in enumerate(_parse_rows(typed)) if any(row) and str(index) not in left_out]

@@ -126,4 +126,7 @@ def build_change_view(name: str) -> View:
 
 def _confirm(request: PageRequest, dead_letter: DeadLetter, message: str) -> HttpResponse:
     messages.success(request, message)
+    if "message" in request.GET:
+        # The form stood beside the queue's list.
+        return redirect(f"{reverse('source', args=[dead_letter.source_id])}?{request.GET.urlencode()}")
     return redirect(request.get_full_path())

@@ -12,6 +12,7 @@ from django.urls import reverse
 from django.utils import timezone
 from django.utils.html import format_html, format_html_join, urlize
 from django.utils.safestring import SafeString
+from django.utils.text import Truncator
 
 from console.comparisons import verdicts
 from console.dead_letters import redrive_progress, statuses
@@ -23,6 +24,7 @@ from registry.document import icons
 from registry.document.templatetags.basics import NOT_STATED, or_not_stated
 from registry.document.text import visible_text
 from registry.models import DeadLetter, Integration
+from registry.models.dead_letters.letters import strip_package
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
 from registry.services.real_calls import describe_worst
@@ -130,6 +132,30 @@ def letter_badge(letter: DeadLetter) -> SafeString:
     )
 
 
+@register.filter
+def error_title(letter: DeadLetter) -> str:
+    return strip_package(letter.error_class) or letter.reason or letter.message or "Unknown cause"
+
+
+@register.filter
+def tooltip(text: str) -> str:
+    """Prepare external text for a `title`, which can't have badges for invisible characters."""
+    return visible_text.replace_with_code_points(Truncator(text).chars(200))
+
+
+@register.simple_tag
+def flag(icon: str, word: str, detail: str = "") -> SafeString:
+    """Show an icon in a row that has no room for its words. Screen readers and a tooltip have them."""
+    words = f"{word}: {tooltip(detail)}" if detail else word
+    return format_html(
+        '<span class="flag is-{}" title="{}">{}<span class="visually-hidden">{}.</span></span>',
+        icon,
+        words,
+        icons.render_icon(icon),
+        words,
+    )
+
+
 @register.simple_tag
 def instance_badge(state: str, count: int) -> SafeString:
     """Show how many instances are in a state."""
@@ -218,6 +244,12 @@ def time_since(since: datetime | None) -> str:
     seconds = max(0, int((timezone.now() - since).total_seconds()))
     size, unit = next(((size, unit) for size, unit in _SHORT_UNITS if seconds >= size), (1, "s"))
     return f"{seconds // size}\N{NO-BREAK SPACE}{unit}"
+
+
+@register.filter
+def age(since: datetime) -> SafeString:
+    """Show the time since `since` for a narrow column, with the exact time as a tooltip."""
+    return _render_time(since.astimezone(timezone.get_default_timezone()), time_since(since))
 
 
 @register.filter

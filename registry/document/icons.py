@@ -26,6 +26,7 @@ _SHAPES = {
     "copy": '<rect x="5.5" y="5.5" width="8" height="8" rx="1.5"/><path d="M10.5 2.5H4A1.5 1.5 0 0 0 2.5 4v6.5"/>',
     "lock": '<rect x="3" y="7" width="10" height="7" rx="1.5"/><path d="M5.25 7V5a2.75 2.75 0 0 1 5.5 0v2"/>',
     "bell": '<path d="M3.5 11.5h9l-1-1.5V7a3.5 3.5 0 0 0-7 0v3ZM6.75 13.75h2.5"/>',
+    "person": '<circle cx="8" cy="5" r="2.75"/><path d="M2.75 14a5.25 5 0 0 1 10.5 0"/>',
     "menu": '<path d="M2.5 4.5h11M2.5 8h11M2.5 11.5h11"/>',
     "edit": '<path d="m10.5 3 2.5 2.5L5.5 13l-3.25.75L3 10.5Z"/>',
 }

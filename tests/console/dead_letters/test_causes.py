@@ -41,7 +41,7 @@ def get_letter_page(source: DeadLetterSource, by: Person, headers: Any, **fields
 def test_letter_page_shows_consumer_origin_and_header_source(source: DeadLetterSource, ann: Person) -> None:
     response = get_letter_page(source, ann, SPRING)
     page_text = text(response)
-    assert "Failed in payments Originally in orders.placed, partition 5, offset 4294967301" in page_text
+    assert "Failed in payments Origin orders.placed, partition 5, offset 4294967301" in page_text
     assert "Sent 04 Nov 2025, 08:11:25 UTC" in page_text
     assert "Reported by Spring Kafka" in page_text
     assert "Stack trace a.Broken: no stock" in page_text

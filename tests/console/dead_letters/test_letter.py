@@ -13,6 +13,7 @@ from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
 from tests.console.browsing import markup, sign_in, text
+from tests.console.dead_letters.queues import select
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
@@ -290,10 +291,11 @@ ODD_NAMES = ("a.b", "a/b", "~1", "", " two  spaces ", "line\r\nend", "\u202ename
 def test_masked_value_is_revealed_under_unusual_key_names(source: DeadLetterSource, oncall: Person, name: str) -> None:
     letter = letters.create_letter(source, body=json.dumps({name: [{name: {"email": f"\u202e{SECRET}"}}]}).encode())
     client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
-    [(path, _)] = client.get(address).context["hidden"]
+    [link] = select(client.get(address), ".letter-body > pre .reveal")
+    path = client.get(link["href"]).context["reveals"].chosen_path
     # Browsers send their own line endings.
     response = client.post(address, {"act": "reveal", "path": path.replace("\r\n", "\n"), "why": "A customer asks"})
-    assert response.context["revealed"] == f"\u202e{SECRET}"
+    assert response.context["reveals"].value == f"\u202e{SECRET}"
     assert f'<span class="odd" title="right-to-left override">U+202E</span>{SECRET}' in response.content.decode()
     assert "no-store" in response["Cache-Control"]
     event = Event.objects.get(kind="letter.revealed")
@@ -309,7 +311,7 @@ def test_a_hidden_header_is_revealed(source: DeadLetterSource, oncall: Person, v
     client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
     assert SECRET not in client.get(address).content.decode()
     response = client.post(address, {"act": "reveal", "path": "headers/Email", "why": "A customer asks"})
-    assert SECRET in response.context["revealed"]
+    assert SECRET in response.context["reveals"].value
     assert Event.objects.get(kind="letter.revealed").details["path"] == "headers/Email"
 
 

@@ -1,10 +1,13 @@
 """The headers of a message as its page lists them, with decoded numbers and without hidden values."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
+from django.utils.safestring import SafeString
+
+from console.dead_letters.letter_body import Reveals
 from registry.dead_letters import failure_headers
-from registry.dead_letters.content.masking import MaskedHeader
+from registry.dead_letters.content.masking import HEADER, MaskedHeader
 
 MAX_INLINE_LENGTH = 500
 
@@ -15,6 +18,9 @@ class Row:
 
     name: str
     value: str
+    reveal: SafeString
+    """The link that reveals it, or its revealed value."""
+    is_chosen: bool
     number: str = ""
     at: datetime | None = None
     raw: str = ""
@@ -29,9 +35,13 @@ class Row:
         return self.value.strip().partition("\n")[0].strip()
 
 
-def build_row(header: MaskedHeader) -> Row:
+def build_row(header: MaskedHeader, reveals: Reveals) -> Row:
+    path = HEADER + header.name
+    row = Row(header.name, header.value, reveals.draw(path), is_chosen=path == reveals.chosen_path)
     decoded = failure_headers.interpret_number(header.name, header.raw_value)
-    raw = header.raw_value.hex(" ") if decoded is not None and isinstance(header.raw_value, bytes) else ""
+    if decoded is None:
+        return row
+    raw = header.raw_value.hex(" ") if isinstance(header.raw_value, bytes) else ""
     if isinstance(decoded, datetime):
-        return Row(header.name, header.value, at=decoded, raw=raw)
-    return Row(header.name, header.value, number="" if decoded is None else str(decoded), raw=raw)
+        return replace(row, at=decoded, raw=raw)
+    return replace(row, number=str(decoded), raw=raw)
