@@ -1,7 +1,7 @@
 """Filters of a list of messages: reads them from an address, describes them, and writes them into an address."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import parse_qsl, urlencode
@@ -41,8 +41,6 @@ LABELS: Mapping[str, str] = {
     "letters": "Messages",
 }
 """Labels of the filters."""
-FORM_FILTERS = ("search", "state", "age", "assignee")
-"""The page has controls for these. The others come from links."""
 TEXT_FILTERS = [name for name in LABELS if name != "letters"]
 
 
@@ -72,6 +70,10 @@ class LetterFilters:
     def state(self) -> str:
         return self.texts["state"]
 
+    @property
+    def group_id(self) -> int | None:
+        return parse_number(self.texts["group"])
+
     def change(self, **texts: str) -> "LetterFilters":
         return replace(self, texts={**self.texts, **texts})
 
@@ -90,7 +92,7 @@ class LetterFilters:
         if self.texts["search"] and self.texts["body"]:
             raise Invalid([Problem("search", "can't be combined with “Contains”", "Remove one of them.")])
         criteria: dict[str, Any] = {name: value for name, value in self.texts.items() if name != "state"}
-        criteria |= {"facts": self.facts, "group": parse_number(self.texts["group"]) or self.texts["group"]}
+        criteria |= {"facts": self.facts, "group": self.group_id or self.texts["group"]}
         criteria["letters"] = [parse_number(key) or key for key in self.selected]
         criteria["searches_closed"] = self.texts["search"] and self.state not in statuses.UNCLOSED
         return Selector.read(criteria | bounds, by=by).require_searchable(source)
@@ -112,12 +114,12 @@ class LetterFilters:
         """The facts as they are written in an address."""
         return [f"{name}={value}" for name, value in self.facts.items()]
 
-    def chips(self, group: DeadLetterGroup | None) -> Iterator[tuple[str, str]]:
+    def chips(self, group: DeadLetterGroup | None, without: Collection[str] = ()) -> Iterator[tuple[str, str]]:
         """Return a description of each filter, with the query string without that filter."""
         for name, value in self.texts.items():
             if name == "search":
                 yield from self._list_search_chips()
-            elif value and (name, value) != ("state", "open"):
+            elif value and name not in without and (name, value) != ("state", "open"):
                 yield f"{LABELS[name]}: {describe_value(name, value, group)}", self.change(**{name: ""}).query
         if self.selected:
             yield f"{len(self.selected):,} selected", replace(self, selected=()).query
@@ -135,8 +137,8 @@ class LetterFilters:
 
     @property
     def hidden_inputs(self) -> list[tuple[str, str]]:
-        """The filters from links, which a new search keeps."""
-        return [pair for pair in parse_qsl(self.query) if pair[0] not in (*FORM_FILTERS, "body")]
+        """The other filters, which a new search keeps."""
+        return [pair for pair in parse_qsl(self.query) if pair[0] not in ("search", "body")]
 
     def _list_search_chips(self) -> Iterator[tuple[str, str]]:
         clauses = self.clauses
@@ -151,13 +153,27 @@ def _parse_numbers(query: QueryDict) -> tuple[str, ...]:
     return tuple(dict.fromkeys(part.strip() for part in text.split(",") if part.strip()))
 
 
-def build_menus(source: DeadLetterSource, filters: LetterFilters) -> dict[str, Any]:
-    """Return the choices for the list's filters."""
-    return {
-        "states": [*statuses.LABELS.items(), (statuses.ALL, "Any")],
-        "ages": [(value, label) for value, (label, *_) in AGES.items()],
-        "assignees": _list_assignees(source, filters.texts["assignee"]),
+@dataclass(frozen=True, slots=True)
+class FilterMenu:
+    name: str
+    label: str
+    """The chosen option."""
+    options: list[tuple[str, str, bool]]
+    """The label and the query of each option, and whether it is chosen."""
+
+
+def build_menus(source: DeadLetterSource, filters: LetterFilters) -> list[FilterMenu]:
+    choices: dict[str, list[Choice]] = {
+        "state": [*statuses.LABELS.items(), (statuses.ALL, "Any state")],
+        "age": [("", "Any time"), *((value, label) for value, (label, *_) in AGES.items())],
+        "assignee": [("", "Anyone"), *_list_assignees(source, filters.texts["assignee"])],
     }
+    menus = []
+    for name, options in choices.items():
+        chosen = filters.texts[name]
+        links = [(label, filters.change(**{name: value}).query, value == chosen) for value, label in options]
+        menus.append(FilterMenu(LABELS[name], dict(options).get(chosen, chosen), links))
+    return menus
 
 
 def _list_assignees(source: DeadLetterSource, selected: str) -> list[Choice]:

@@ -4,9 +4,6 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from django.utils.safestring import SafeString
-
-from console.charts import small_charts
 from console.dead_letters.letter_filters import LABELS, LetterFilters
 from registry.dead_letters.content import search_terms, shared_values
 from registry.dead_letters.content.masking import HIDDEN
@@ -33,10 +30,6 @@ class Bar:
     opposite_query: str = ""
     """The filters without this value, to see what the other messages share."""
 
-    @property
-    def drawing(self) -> SafeString:
-        return small_charts.draw_share(self.count, self.total)
-
 
 @dataclass(frozen=True, slots=True)
 class Card:
@@ -45,6 +38,7 @@ class Card:
     has_other_values: bool
     is_common: bool
     """Whether the messages all have the same value, so that filtering by it wouldn't narrow the list."""
+    path: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +57,22 @@ def build(source: DeadLetterSource, sample: list[DeadLetter], filters: LetterFil
     cards += [_build_field_card(field, len(messages), filters) for field in fields]
     varied = sorted((card for card in cards if not card.is_common), key=lambda card: len(card.bars) == 1)
     common = [card for card in cards if card.is_common]
-    return FieldCards(shorten(varied, MAX_CARDS, "fields"), shorten(common, MAX_COMMON, "fields"), len(messages))
+    varied, common = shorten(varied, MAX_CARDS, "fields"), shorten(common, MAX_COMMON, "fields")
+    return FieldCards(varied, common, len(messages))
+
+
+def find_typical(cards: FieldCards, source: DeadLetterSource, others: list[DeadLetter]) -> list[Card]:
+    """Return the fields whose one value in `cards` none of the `others` has."""
+    other_messages = shared_values.read_fields(source, others).values()
+    if not other_messages:
+        return []
+    typical_cards = []
+    for card in cards.common:
+        value = card.bars[0].label.casefold()
+        holders = [message for message in other_messages if card.path in message.values]
+        if holders and not any(value in message.list_spellings(card.path) for message in holders):
+            typical_cards.append(card)
+    return typical_cards
 
 
 def list_shared_fields(messages: ReadLetters) -> list[SharedField]:
@@ -85,7 +94,7 @@ def _build_field_card(field: SharedField, total: int, filters: LetterFilters) ->
         query = _add_term(filters, term)
         opposite_query = _add_term(filters, term.negate())
         bars.append(Bar(label=_label(term), count=count, total=total, query=query, opposite_query=opposite_query))
-    return Card(field.title, bars, field.has_other_values, field.is_common)
+    return Card(field.title, bars, field.has_other_values, field.is_common, field.path)
 
 
 def _build_column_cards(sample: list[DeadLetter], columns: list[str], filters: LetterFilters) -> Iterator[Card]:

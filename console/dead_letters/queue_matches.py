@@ -1,7 +1,7 @@
 """The messages that match the filters of a queue's page. Each statement reads a bounded number of them."""
 
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.db.models import QuerySet
 
@@ -16,7 +16,14 @@ from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Invalid
 
 PAGE_SIZE = 50
+TOO_SLOW = Problem("search", "takes too long", "Choose an age or a state.")
 SAMPLE_COLUMNS = ("size", "died_at", "harvested_at", "group", *COLUMNS, *ERROR_COLUMNS)
+
+
+class Match(NamedTuple):
+    pk: int
+    group_id: int
+    state: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -24,13 +31,22 @@ class Matches:
     """A page of matching messages with what wasn't searched, or the reasons why a filter is invalid."""
 
     page: Page[DeadLetter]
-    count: int = 0
+    counted: list[Match] = field(default_factory=list)
+    """The newest matches of each state, up to a limit."""
     is_count_cut: bool = False
-    sample: list[DeadLetter] = field(default_factory=list)
     search: LetterSearch | None = None
     notes: search_notes.SearchNotes | None = None
     unindexed_count: int = 0
     problems: list[Problem] = field(default_factory=list)
+
+    @property
+    def count(self) -> int:
+        return len(self.counted)
+
+    @property
+    def sendable_count(self) -> int:
+        """A redrive leaves out the others, such as those whose last result is unknown."""
+        return sum(match.state == DeadLetter.State.OPEN for match in self.counted)
 
     @property
     def is_complete(self) -> bool:
@@ -41,16 +57,15 @@ def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: s
     try:
         selector = filters.build_selector(source, by)
         search = selector.find_search(source)
-        letters = selector.select_so_far(source, search).order_by("-died_at", "-pk")
-        parts = [letters.filter(condition) for condition in statuses.list_conditions(filters.state)]
+        parts = _select_parts(selector.select_so_far(source, search), filters)
         max_count = len(search.matches) if search else MAX_COUNTED
-        with limit_duration(MAX_MS, Problem("search", "takes too long", "Choose an age or a state.")):
-            count = _unite([part.values_list("pk")[: max_count + 1] for part in parts])[: max_count + 1].count()
+        with limit_duration(MAX_MS, TOO_SLOW):
+            columns = [part.values_list("pk", "group", "state")[: max_count + 1] for part in parts]
+            counted = list(map(Match._make, _unite(columns)[: max_count + 1]))
             return Matches(
                 page=_load_page(parts, cursor),
-                count=min(count, max_count),
-                is_count_cut=count > max_count,
-                sample=_load_sample(parts),
+                counted=counted[:max_count],
+                is_count_cut=len(counted) > max_count,
                 search=search,
                 notes=search_notes.build(source, selector, search, statuses.build_condition(filters.state)),
                 unindexed_count=selector.count_unindexed(source),
@@ -61,14 +76,19 @@ def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: s
         return Matches(page=Page([]), problems=error.problems)
 
 
+def load_sample(matches: list[Match]) -> list[DeadLetter]:
+    keys = [match.pk for match in matches[: shared_values.SAMPLE_SIZE]]
+    return list(DeadLetter.objects.filter(pk__in=keys).only(*SAMPLE_COLUMNS))
+
+
+def _select_parts(letters: DeadLetterQuerySet, filters: LetterFilters) -> list[DeadLetterQuerySet]:
+    newest_first = letters.order_by("-died_at", "-pk")
+    return [newest_first.filter(condition) for condition in statuses.list_conditions(filters.state)]
+
+
 def _unite(parts: list[QuerySet[Any, Any]]) -> QuerySet[Any, Any]:
     first, *others = parts
     return first.union(*others, all=True) if others else first
-
-
-def _load_sample(parts: list[DeadLetterQuerySet]) -> list[DeadLetter]:
-    keys = _unite([part.values("pk")[: shared_values.SAMPLE_SIZE] for part in parts])
-    return list(DeadLetter.objects.filter(pk__in=keys).only(*SAMPLE_COLUMNS)[: shared_values.SAMPLE_SIZE])
 
 
 def _load_page(parts: list[DeadLetterQuerySet], cursor: str) -> Page[DeadLetter]:
@@ -77,5 +97,5 @@ def _load_page(parts: list[DeadLetterQuerySet], cursor: str) -> Page[DeadLetter]
     for part in parts:
         candidates = paginate(part.only("died_at"), order="-died_at", cursor=cursor, size=PAGE_SIZE + 1)
         keys += [letter.pk for letter in candidates.rows]
-    letters = DeadLetter.objects.filter(pk__in=keys).select_related("assignee")
+    letters = DeadLetter.objects.filter(pk__in=keys).select_related("assignee", "group")
     return paginate(letters, order="-died_at", cursor=cursor, size=PAGE_SIZE)

@@ -1,4 +1,4 @@
-"""The page of one queue: the search, what the matching messages share, and the messages."""
+"""The page of one queue: its causes, the matching messages, and a place for one of them."""
 
 from http import HTTPStatus
 from typing import Any
@@ -16,7 +16,7 @@ from console.dead_letters import (
     letter_filters,
     mask_warnings,
     queue_cards,
-    queue_errors,
+    queue_causes,
     queue_matches,
     queue_rows,
     statuses,
@@ -39,13 +39,16 @@ from registry.models import (
     DeadLetterSource,
     count_capped,
 )
-from registry.models.dead_letters.letters import IS_POSSIBLE_DUPLICATE, select_undecided
+from registry.models.dead_letters.letters import select_undecided
 from registry.services.monitoring import queue_states
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
 
 MAX_REDRIVES = 5
 MAX_CAUSES = 10
+MAX_COMPARED = 200
+"""How many messages of other causes are read to find what is typical of one cause."""
+MENU_FILTERS = ("state", "age", "assignee")
 State = DeadLetter.State
 
 
@@ -88,7 +91,7 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     }
     if may_read:
         context |= _describe_matches(request, source)
-    if not context.get("rows"):
+    if not context.get("table"):
         context |= _describe_causes(source)
     # Otherwise this page doesn't ask the broker, so that it opens while the broker is down.
     if "added" in request.GET and may_keep:
@@ -103,8 +106,6 @@ def _describe_source(source: DeadLetterSource) -> dict[str, Any]:
     return {
         "source": source,
         "queue_state": queue_states.load(source),
-        "latest": source.letters.only("source", "died_at", "harvested_at").first(),
-        "duplicate_count": source.letters.filter(IS_POSSIBLE_DUPLICATE).count(),
         "risk": reading_modes.describe_risk(source, source.mode),
         "depths": small_charts.draw_depths(levels),
         "oldest": small_charts.draw_ages(levels),
@@ -139,33 +140,61 @@ def _load_matches(request: PageRequest, source: DeadLetterSource) -> tuple[Lette
 def _render_cards(request: PageRequest, source: DeadLetterSource) -> HttpResponse:
     """The cards decrypt ten times as many messages as the list, so the page loads them afterwards."""
     filters, matches = _load_matches(request, source)
-    context = {
-        "filters": filters,
-        "matches": matches,
-        "field_cards": queue_cards.build(source, matches.sample, filters),
-    }
+    context = {"filters": filters, "matches": matches} | _describe_fields(request, source, filters, matches)
     return render(request, "console/dead_letters/queue/fields.html", context)
+
+
+def _describe_fields(
+    request: PageRequest, source: DeadLetterSource, filters: LetterFilters, matches: queue_matches.Matches
+) -> dict[str, Any]:
+    cards = queue_cards.build(source, queue_matches.load_sample(matches.counted), filters)
+    all_matches = _load_all_causes(request, source, filters, matches).counted
+    others = [match for match in all_matches if match.group_id != filters.group_id] if filters.group_id else []
+    typical_cards = []
+    if others:
+        typical_cards = queue_cards.find_typical(cards, source, queue_matches.load_sample(others[:MAX_COMPARED]))
+    return {"field_cards": cards, "typical_cards": typical_cards}
+
+
+def _load_all_causes(
+    request: PageRequest, source: DeadLetterSource, filters: LetterFilters, matches: queue_matches.Matches
+) -> queue_matches.Matches:
+    """The other causes stay in sight while one is chosen."""
+    if filters.group_id is None:
+        return matches
+    return queue_matches.load(source, filters.change(group=""), get_user(request), "")
 
 
 def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[str, Any]:
     filters, matches = _load_matches(request, source)
-    rows = queue_rows.build_rows(source, matches.page.rows)
-    group_id = parse_number(filters.texts["group"])
-    return {
+    letters = matches.page.rows
+    group = source.groups.filter(pk=filters.group_id).first() if filters.group_id else None
+    context = {
         "filters": filters,
-        "chips": list(filters.chips(source.groups.filter(pk=group_id).first() if group_id else None)),
+        "group": group,
+        "chips": list(filters.chips(group, without=(*MENU_FILTERS, "group") if letters else MENU_FILTERS)),
         "menus": letter_filters.build_menus(source, filters),
         "matches": matches,
         "page": matches.page,
         "problems": matches.problems,
         "search": matches.search,
         "max_counted": MAX_COUNTED,
-        "errors": queue_errors.build_bars(source, matches.sample, filters) if rows else [],
-        "field_cards": queue_cards.build(source, matches.sample, filters) if "cards" in request.GET else None,
         "any_term_query": filters.change(search=str(search_terms.join(filters.clauses, needs_all=False))).query,
-        "rows": rows,
-        "has_notes": any(row.note for row in rows),
-        "has_assignees": any(row.letter.assignee_id for row in rows),
-        "has_sent_letters": any(row.letter.state in (State.PUBLISHED, State.UNCERTAIN) for row in rows),
-        "may_reopen": any(row.letter.state != State.OPEN and not row.letter.twin_id for row in rows),
     }
+    if not letters:
+        return context
+    all_matches = _load_all_causes(request, source, filters, matches)
+    if not all_matches.is_complete:
+        all_matches = matches
+    context |= {
+        "all_matches": all_matches,
+        "causes": queue_causes.build_causes(source, all_matches.counted, filters),
+        "table": queue_rows.build_table(source, matches.page),
+        "list_query": filters.query,
+        "message_id": parse_number(request.GET.get("message", "")) or letters[0].pk,
+        "has_sent_letters": any(letter.state in (State.PUBLISHED, State.UNCERTAIN) for letter in letters),
+        "may_reopen": any(letter.state != State.OPEN and not letter.twin_id for letter in letters),
+    }
+    if "cards" in request.GET:
+        context |= _describe_fields(request, source, filters, matches)
+    return context

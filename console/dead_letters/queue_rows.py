@@ -1,27 +1,30 @@
-"""The rows of a queue's page: one for each message, named by what tells it apart."""
+"""The table of a queue's page: one line for each message, with what tells it from the others."""
 
+import re
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from console.dead_letters.queue_cards import list_shared_fields
+from console.dead_letters import statuses
+from console.dead_letters.queue_cards import ReadLetters, list_shared_fields
 from registry.dead_letters import duplicates, edits, lineages
 from registry.dead_letters.content import business_keys, shared_values
 from registry.dead_letters.content.excerpts import load_excerpts
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.content.visible_fields import VisibleFields
-from registry.models import DeadLetter, DeadLetterSource, LetterNote, PayloadEdit
-from registry.models.dead_letters.letters import strip_package
+from registry.models import DeadLetter, DeadLetterSource, LetterNote, Page, PayloadEdit
 
-MAX_DETAILS = 3
+MAX_DETAILS = 2
+UUID = re.compile(r"([0-9a-f]{8})(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Row:
     letter: DeadLetter
     key_name: str
+    """The field that names the message. Empty if it has none."""
     title: str
-    details: list[tuple[str, str]]
-    """Names and values."""
+    details: list[str]
     excerpt: str
     """The beginning of a body without fields."""
     note: str
@@ -29,61 +32,123 @@ class Row:
     twin: duplicates.Twin | None
 
     @property
-    def error_name(self) -> str:
-        return strip_package(self.letter.error_class)
+    def short_title(self) -> str:
+        return shorten_id(self.title)
+
+    @property
+    def state_words(self) -> str:
+        """Empty for the usual row: a message that waits after its first failure."""
+        status, note = statuses.describe(self.letter)
+        if status == "open":
+            return note
+        return ", ".join(filter(None, [statuses.LABELS.get(status, "").lower(), note]))
 
 
-def build_rows(source: DeadLetterSource, letters: list[DeadLetter]) -> list[Row]:
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Table:
+    rows: list[Row]
+    key_name: str
+    detail_names: list[str]
+    has_causes: bool
+    """Whether the rows differ in their cause."""
+    has_states: bool
+    shared_state_words: str
+    """What the header says instead, if all matching messages are listed and have the same state."""
+    has_excerpts: bool
+
+    @property
+    def time_name(self) -> str:
+        """Where the headers don't say when a message failed, its time is that of its collection."""
+        names = {"Failed" if row.letter.is_failure_time_known else "Collected" for row in self.rows}
+        return names.pop() if len(names) == 1 else "Age"
+
+
+def build_table(source: DeadLetterSource, page: Page[DeadLetter]) -> Table:
+    letters = page.rows
     notes = lineages.load_latest_notes(letters)
     read_letters = {*letters, *(note.letter for note in notes.values())}
     fields = shared_values.read_fields(source, sorted(read_letters, key=lambda letter: letter.size))
     messages = {letter: fields[letter.pk] for letter in letters if letter.pk in fields}
     key_paths = business_keys.rank_paths(messages.values())
-    shared_fields = list_shared_fields(messages)
-    varied_paths = [field.path for field in shared_fields if not field.is_common]
-    common_paths = {field.path for field in shared_fields if field.is_common}
-    titles = {field.path: field.title for field in shared_fields}
+    has_causes = len({letter.group_id for letter in letters}) > 1
+    detail_names = {} if has_causes else _choose_details(messages, key_paths)
     plain_letters = [letter for letter in letters if letter not in messages or not messages[letter].body_paths]
     excerpts = load_excerpts(source, plain_letters)
     newest_edits = {edit.letter_id: edit for edit in edits.select_newest(letters)}
     twins = duplicates.load_twins(letters)
     rows = []
     for letter in letters:
-        key_name, title, details = "", letter.own_id or f"Message {letter.pk}", []
-        if message := messages.get(letter):
-            key_path = next(_filter_filled(message, key_paths), "")
-            if key_path:
-                key_name, title = _describe_field(message, key_path, titles)
-            paths = varied_paths or _list_own_paths(message, key_path, common_paths)
-            paths = [path for path in _filter_filled(message, paths) if path != key_path]
-            details = [_describe_field(message, path, titles) for path in paths[:MAX_DETAILS]]
+        message = messages.get(letter)
+        key_name, title = "", letter.own_id or f"Message {letter.pk}"
+        if message and (key_path := next(_filter_filled(message, key_paths), "")):
+            key_name, title = _name_field(message, key_path), _join_values(message, key_path)
         rows.append(
             Row(
                 letter=letter,
                 key_name=key_name,
                 title=title,
-                details=details,
+                details=[shorten_id(_join_values(message, path)) if message else "" for path in detail_names],
                 excerpt=excerpts.get(letter.pk, ""),
                 note=_mask_note(source, letter, notes.get(lineages.get_first_id(letter)), fields),
                 edit=newest_edits.get(letter.pk),
                 twin=twins.get(letter.twin_id or 0),
             )
         )
-    return rows
+    usual_key_name = Counter(row.key_name for row in rows).most_common(1)[0][0]
+    state_words = {row.state_words for row in rows}
+    shares_state = len(state_words) == 1 and not page.next and not page.previous
+    return Table(
+        rows=rows,
+        key_name=usual_key_name,
+        detail_names=list(detail_names.values()),
+        has_causes=has_causes,
+        has_states=any(letter.twin_id for letter in letters) or (any(state_words) and not shares_state),
+        shared_state_words=rows[0].state_words if shares_state else "",
+        has_excerpts=any(excerpts.values()),
+    )
 
 
-def _list_own_paths(message: VisibleFields, key_path: str, common_paths: set[str]) -> list[str]:
-    """Return the fields that differ between messages. The key's siblings come first, as others may be an envelope's."""
-    paths = [path for path in message.body_paths if path not in common_paths]
-    return sorted(paths, key=lambda path: not path.startswith(key_path.rpartition(".")[0]))
+def shorten_id(text: str) -> str:
+    match = UUID.fullmatch(text)
+    return f"{match[1]}…" if match else text
+
+
+def _choose_details(messages: ReadLetters, key_paths: list[str]) -> dict[str, str]:
+    """Return the names of fields that differ between the messages, by their paths. Those with few values come first."""
+    shared_fields = list_shared_fields(messages)
+    names = {field.path: field.title for field in shared_fields if not field.is_common}
+    common_paths = {field.path for field in shared_fields if field.is_common}
+    key_path = key_paths[0] if key_paths else ""
+    for message in messages.values():
+        if len(names) > MAX_DETAILS:
+            break
+        for path in _rank_own_paths(message, key_path):
+            if path not in common_paths:
+                names.setdefault(path, _name_field(message, path))
+    names.pop(key_path, None)
+    return dict(list(names.items())[:MAX_DETAILS])
+
+
+def _rank_own_paths(message: VisibleFields, key_path: str) -> list[str]:
+    """The key's siblings come first, as other fields may be an envelope's. A random ID tells a reader least."""
+    key_parent = key_path.rpartition(".")[0]
+
+    def rank(path: str) -> tuple[bool, bool]:
+        return not path.startswith(key_parent), bool(UUID.fullmatch(message.values[path][0]))
+
+    return sorted(_filter_filled(message, message.body_paths), key=rank)
 
 
 def _filter_filled(message: VisibleFields, paths: list[str]) -> Iterator[str]:
     return (path for path in paths if any(map(str.strip, message.values.get(path, ()))))
 
 
-def _describe_field(message: VisibleFields, path: str, titles: dict[str, str]) -> tuple[str, str]:
-    return titles.get(path, message.names[path].removeprefix("data.")), ", ".join(dict.fromkeys(message.values[path]))
+def _name_field(message: VisibleFields, path: str) -> str:
+    return message.names[path].removeprefix("data.")
+
+
+def _join_values(message: VisibleFields, path: str) -> str:
+    return ", ".join(dict.fromkeys(message.values.get(path, ())))
 
 
 def _mask_note(

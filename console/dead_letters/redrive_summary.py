@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from console.dead_letters.queue_errors import group_by_cause
 from registry.dead_letters.content.excerpts import load_excerpts
 from registry.models import RedriveItem, RedriveJob
+from registry.support.shortening import shorten
 
 SAMPLE_SIZE = 500
 MAX_ERRORS = 5
@@ -28,12 +28,14 @@ def build(job: RedriveJob, *, may_read: bool) -> Summary:
     """Summarize the waiting messages by cause. Examples need the right to read messages."""
     waiting = RedriveItem.objects.filter(job=job, state=RedriveItem.State.WAITING).order_by("position")
     sample = waiting.select_related("letter__group").defer("letter__facts")[:SAMPLE_SIZE]
-    items_by_letter = {item.letter_id: item for item in sample}
-    causes = group_by_cause((item.letter for item in sample), MAX_ERRORS).values()
-    excerpts = load_excerpts(job.source, [letters[0] for letters in causes]) if may_read else {}
+    items_by_cause: dict[int, list[RedriveItem]] = {}
+    for item in sample:
+        items_by_cause.setdefault(item.letter.group_id, []).append(item)
+    causes = shorten(sorted(items_by_cause.values(), key=len, reverse=True), MAX_ERRORS, "errors")
+    excerpts = load_excerpts(job.source, [items[0].letter for items in causes]) if may_read else {}
     errors = []
-    for letters in causes:
-        first = letters[0]
-        example = items_by_letter[first.pk] if may_read else None
-        errors.append(SelectedError(first.group.title, len(letters), example, excerpts.get(first.pk, "")))
+    for items in causes:
+        first = items[0]
+        example = first if may_read else None
+        errors.append(SelectedError(first.letter.group.title, len(items), example, excerpts.get(first.letter_id, "")))
     return Summary(errors, len(sample))

@@ -21,6 +21,7 @@ LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 EXCEPTIONS = {
     "registry/document/comparing/change_effects.py MAX_UNDONE": "an effect that isn't traced gets a row of its own",
     "console/catalog/unmatched_calls.py MAX_COMPARED": "the names that a typo is compared with",
+    "console/dead_letters/queue_page.py MAX_COMPARED": "a sample that decides which values are called typical",
     "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",
     "console/dead_letters/sources.py MAX_PATHS": "examples of a full path",
     "console/inbox/inbox.py MAX_NOTICES": "the news always end with a link to all",

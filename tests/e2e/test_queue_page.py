@@ -1,5 +1,7 @@
 """The demo's dead letters on the screen of a laptop."""
 
+import re
+
 import pytest
 from django.utils import timezone
 from playwright.sync_api import expect
@@ -11,21 +13,62 @@ from tests.e2e.sessions import open_as
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
 
-def test_five_messages_and_the_redrive_button_are_on_the_first_screen(
-    live_server, context, queue, list_layout_problems
-):
+def open_demo_queue(live_server, context, queue, width=1366):
     queue.configure(masked=demo_letters.load_config()["masked"])
     queue.allow()
     queue.fail(*(dict(letter.fields) for letter in demo_letters.generate_letters(timezone.now())))
     page = context.new_page()
-    page.set_viewport_size({"width": 1366, "height": 768})
+    page.set_viewport_size({"width": width, "height": 768})
     open_as(page, live_server.url, queue.person)
     page.goto(live_server.url + queue.url)
-    expect(page.locator(".shared-card h3")).to_have_text(["Error", "tenantId"], timeout=15_000)
-    expect(page.locator(".queue-rows tbody tr").nth(4)).to_be_in_viewport(ratio=1)
+    return page
+
+
+def test_causes_a_dozen_messages_and_a_body_are_on_the_first_screen(live_server, context, queue, list_layout_problems):
+    page = open_demo_queue(live_server, context, queue)
+    expect(page.locator(".shared-card h3")).to_have_text(["tenantId"], timeout=15_000)
+    expect(page.locator(".causes li").last).to_be_in_viewport(ratio=1)
+    expect(page.locator(".queue-rows tbody tr").nth(11)).to_be_in_viewport(ratio=1)
+    expect(page.locator("#message .letter-body")).to_be_in_viewport(ratio=0.9)
     url = f"{live_server.url}{queue.url}?search=tenantId!=53*,nordic&cards=1"
     queue.open(search="tenantId!=53*,nordic")
     page.goto(url)
-    page.get_by_role("link", name="Redrive these").click()
+    page.get_by_role("link", name=re.compile(r"Redrive \d+…")).click()
     expect(page.get_by_role("button", name="Redrive")).to_be_in_viewport(ratio=1)
     assert list_layout_problems(page, url, "queue") == {}
+
+
+def test_the_keyboard_moves_through_messages_and_each_has_an_address(live_server, context, queue):
+    page = open_demo_queue(live_server, context, queue)
+    ids = [letter.pk for letter in queue.source.letters.order_by("-died_at", "-pk")]
+    expect(page.locator("#message")).to_contain_text(f"message {ids[0]}", timeout=15_000)
+    page.locator("#tab-headers").click()
+    expect(page.locator("#message .letter-headers")).to_be_visible()
+    for key in ("j", "j", "ArrowDown", "k"):
+        page.keyboard.press(key)
+    expect(page.locator("#message")).to_contain_text(f"message {ids[2]}")
+    expect(page.locator("#message .letter-headers")).to_be_visible()
+    page.reload()
+    expect(page.locator("tr[aria-current]")).to_have_attribute("data-message", str(ids[2]))
+    page.locator("#message .reveal").click()
+    expect(page.locator("#reveal-why")).to_be_focused()
+    page.keyboard.type("just checking\n")
+    expect(page.locator("#message .revealed")).to_contain_text("@")
+    assert f"message={ids[2]}" in page.url
+
+
+def test_a_message_that_can_not_be_loaded_does_not_leave_the_last_one_in_the_pane(live_server, context, queue):
+    page = open_demo_queue(live_server, context, queue)
+    expect(page.locator("#message")).to_be_visible(timeout=15_000)
+    page.route("**/dead-letters/letters/**", lambda route: route.fulfill(status=200, body="A proxy's page"))
+    page.keyboard.press("j")
+    expect(page.locator("#pane")).to_contain_text("couldn't be loaded")
+    expect(page.locator("#message")).to_have_count(0)
+
+
+def test_a_phone_gets_one_part_at_a_time(live_server, context, queue):
+    page = open_demo_queue(live_server, context, queue, width=390)
+    page.locator(".causes .row-link").first.click()
+    expect(page.locator(".causes li:visible")).to_have_count(1)
+    page.locator(".queue-rows .row-link").first.click()
+    expect(page).to_have_url(re.compile(r"/dead-letters/letters/\d+/"))

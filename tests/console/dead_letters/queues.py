@@ -104,7 +104,9 @@ def select(page, selector):
 
 
 def read_count(page):
-    return int(select(page, "#find [role=status]")[0].get_text().split()[0])
+    headings = select(page, "#matches")
+    assert headings or select(page, ".empty")
+    return int(headings[0].get_text().split()[0]) if headings else 0
 
 
 def read_cards(page):

@@ -48,7 +48,7 @@ FILTER_CASES: dict[str, tuple[dict[str, str | list[str]], str]] = {
     "event": ({"event_type": "order.placed"}, "Event: order.placed"),
     "key": ({"ordering_key": "order-1"}, "Key: order-1"),
     "me": ({"assignee": "~me"}, "Assigned: me"),
-    "somebody": ({"assignee": "ann"}, "Assigned: ann"),
+    "somebody": ({"assignee": "ann"}, "Assigned: Ann Archer"),
     "age": ({"age": "under-1h"}, "Age: under an hour"),
     "moment": ({"since": "2021-01-01T00:00Z"}, "Failed after: 2021-01-01T00:00Z"),
     "words": ({"q": "bank clo"}, "Error, ID or key: bank clo"),
@@ -66,7 +66,8 @@ def test_filter_applies_to_list_chips_and_export(
     params, chip = FILTER_CASES[case]
     page = by_ann.get(reverse("source", args=[source.pk]), params)
     assert [row.pk for row in page.context["page"].rows] == [matching_letter.pk]
-    assert f"{chip} × , remove" in text(page)
+    menu_labels = [f"{menu.name}: {menu.label}".lower() for menu in page.context["menus"]]
+    assert f"{chip} × , remove" in text(page) or chip.lower() in menu_labels
     sheet = by_ann.get(reverse("letters-export", args=[source.pk, "json"]), params)
     assert [row["id"] for row in json.loads(b"".join(sheet))] == [matching_letter.pk]
     again = by_ann.get(f"{reverse('source', args=[source.pk])}?{page.context['filters'].query}")
@@ -78,10 +79,11 @@ def test_removing_a_filter_keeps_the_others(
     source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client
 ) -> None:
     params = {"fact": ["tenant=nl", "x-region=eu west"], "q": "bank & co", "assignee": "~nobody"}
-    chips = dict(by_ann.get(reverse("source", args=[source.pk]), params).context["chips"])
-    assert chips == {
+    page = by_ann.get(reverse("source", args=[source.pk]), params)
+    anyone = page.context["menus"][-1].options[0]
+    assert anyone == ("Anyone", "q=bank+%26+co&state=open&fact=tenant%3Dnl&fact=x-region%3Deu+west", False)
+    assert dict(page.context["chips"]) == {
         "Error, ID or key: bank & co": "state=open&assignee=~nobody&fact=tenant%3Dnl&fact=x-region%3Deu+west",
-        "Assigned: nobody": "q=bank+%26+co&state=open&fact=tenant%3Dnl&fact=x-region%3Deu+west",
         "tenant: nl": "q=bank+%26+co&state=open&assignee=~nobody&fact=x-region%3Deu+west",
         "x-region: eu west": "q=bank+%26+co&state=open&assignee=~nobody&fact=tenant%3Dnl",
     }
@@ -130,7 +132,7 @@ def test_filter_menus_offer_existing_values(
     source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client
 ) -> None:
     offered = by_ann.get(reverse("source", args=[source.pk]), {"assignee": "zoe"}).context["menus"]
-    assert offered["assignees"] == [("zoe", "zoe"), ("~me", "Me"), ("~nobody", "Nobody"), ("ann", "Ann Archer")]
+    assert [label for label, *_ in offered[-1].options] == ["Anyone", "zoe", "Me", "Nobody", "Ann Archer"]
 
 
 def test_redrive_plan_lists_its_filters(source: DeadLetterSource, matching_letter: DeadLetter, oncall: Person) -> None:

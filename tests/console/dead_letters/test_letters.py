@@ -83,11 +83,10 @@ def test_source_age_falls_back_to_the_ledger(source: DeadLetterSource, by_ann: C
     DeadLetterSource.objects.update(depth=3, open_since=since)
     DepthReading.objects.create(source=source, minute=now, messages=3, open_since=since)
     page = by_ann.get(reverse("source", args=[source.pk]))
-    assert "oldest open message 5 hours ago" in text(page)
-    assert "Age of the oldest open message" in text(page)
+    assert "Oldest open message 5 h" in text(page)
     assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
     DeadLetterSource.objects.update(oldest_at=since)
-    assert "oldest open message 5 hours ago" not in text(by_ann.get(reverse("source", args=[source.pk])))
+    assert "Oldest message 5 h" in text(by_ann.get(reverse("source", args=[source.pk])))
 
 
 def test_source_page_reports_a_replaced_log_and_unknown_depth(source: DeadLetterSource, by_ann: Client) -> None:
@@ -108,8 +107,11 @@ def test_source_page_lists_failure_causes(source: DeadLetterSource, by_ann: Clie
     with QueryLimit(40):
         page = by_ann.get(reverse("source", args=[source.pk]))
     page_text = text(page)
-    assert "TimeoutError 2 2 in the last day, 0 the day before" in page_text
-    assert "ValueError 1 1" in page_text
+    assert "Trend of TimeoutError: 2 in the last day, 0 the day before 2" in page_text
+    assert [(cause.group.title, cause.count) for cause in page.context["causes"]] == [
+        ("TimeoutError", 2),
+        ("ValueError", 1),
+    ]
     assert "Redrive…" not in page_text
     assert "3 when last counted; at most 3" in page.content.decode()
     assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
@@ -121,12 +123,12 @@ def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall:
     ledger.move(parked, State.PARKED, by=oncall)
     client, address = sign_in(oncall), reverse("source", args=[source.pk])
     assert "ValueError No messages are waiting for a redrive. 0 1" in text(client.get(address))
-    assert "Redrive these" not in text(client.get(address))
+    assert "/redrive/" not in client.get(address).content.decode()
     letters.create_letter(source, error_class="ValueError")
     for state, is_offered in (("", True), ("all", True), ("parked", False)):
-        assert ("Redrive these" in text(client.get(address, {"q": "value", "state": state}))) is is_offered, state
+        assert ("Redrive 1…" in text(client.get(address, {"q": "value", "state": state}))) is is_offered, state
     DeadLetterSource.objects.update(mode="counts")
-    assert "Redrive these" not in text(client.get(address))
+    assert "/redrive/" not in client.get(address).content.decode()
 
 
 def test_undecided_count_is_the_same_on_every_page(source: DeadLetterSource, by_ann: Client) -> None:
@@ -153,7 +155,7 @@ def test_mostly_text_body_is_shown_as_text(source: DeadLetterSource, oncall: Per
     body = b'{"name": "Caf\xe9 de Paris, and what follows of it"'
     letter = letters.create_letter(source, body=body)
     client, address = sign_in(oncall), reverse("letter", args=[letter.pk])
-    assert "The whole body is hidden: its fields can't be read" in text(client.get(address))
+    assert "The whole body is hidden" in text(client.get(address))
     page_text = text(client.post(address, {"act": "reveal", "path": "body", "why": "A customer asks"}))
     assert "Caf" in page_text
     assert "de Paris, and what follows of it" in page_text
@@ -168,7 +170,7 @@ def test_enter_key_in_a_field_triggers_no_action(source: DeadLetterSource, oncal
     client, letter = sign_in(oncall), letters.create_letter(source)
     for address in (reverse("source", args=[source.pk]), reverse("letter", args=[letter.pk])):
         page = client.get(address).content.decode()
-        [action_form] = [markup for markup in page.split("<form ")[1:] if 'id="why"' in markup]
+        [action_form] = [markup for markup in page.split("<form ")[1:] if 'value="archive"' in markup]
         assert re.findall(r"<button[^>]*>", action_form)[0] == "<button disabled hidden>"
 
 
@@ -355,7 +357,7 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
     letters.create_letter(source, error_class="Teapot", message="HTTP 418")
     ledger.move(letters.create_letter(source, error_class="Old", message="HTTP 400"), State.ARCHIVED)
     url = reverse("source", args=[source.pk])
-    assert "Throttled The design says: Back off as Retry-After says" in text(by_ann.get(url))
+    assert "HTTP 429 Too Many Requests The design says: Back off as Retry-After says" in text(by_ann.get(url))
     page_text = text(by_ann.get(url, {"state": "done"}))
     assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in page_text
     assert "Teapot Not covered by the design." in page_text
@@ -406,4 +408,4 @@ def test_large_counts_say_that_they_are_cut(
     monkeypatch.setattr("console.dead_letters.queue_matches.MAX_COUNTED", 3)
     for state in ("open", "open", "open", "parked"):
         letters.create_letter(source, state=state)
-    assert "More than 3 open" in text(sign_in(ann).get(reverse("source", args=[source.pk])))
+    assert "More than 3 messages" in text(sign_in(ann).get(reverse("source", args=[source.pk])))

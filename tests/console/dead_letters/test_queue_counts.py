@@ -102,7 +102,7 @@ def test_a_search_that_is_not_understood_offers_no_action(queue, search):
     queue.fail({"body": '{"a": 1}'})
     page = queue.open(search=search)
     assert "The search" in select(page, "[role=alert]")[0].get_text()
-    assert "Redrive these" not in text(page) and "No open messages" not in text(page)
+    assert b"/redrive/" not in page.content and "No open messages" not in text(page)
 
 
 def test_an_empty_answer_says_how_the_search_was_read(queue):
@@ -137,12 +137,13 @@ def test_actions_wait_for_the_search_and_go_beyond_the_sample(queue, monkeypatch
     queue.fail(*[{"body": '{"tenant": "nordic"}'}] * 5)
     query = {"search": "tenant=nordic", "state": "open"}
     page = queue.browser.get(queue.url, query)
-    assert "2 open so far" in text(page) and not select(page, ".queue-bar a")
+    assert "2 messages so far" in text(page) and not select(page, "a[href*='/redrive/'], a[href*='/all/']")
     for name in ("redrive-new", "letters-all"):
         refused = queue.browser.post(reverse(name, args=[queue.key], query=query), {"act": "send"})
         assert refused["Location"].startswith(f"{queue.url}?search=")
     assert not RedriveJob.objects.exists()
-    assert "A sample: these counts cover the newest 2" in text(queue.open(**query))
+    assert "counted in 2 of the messages" in text(queue.open(**query))
+    assert [cause.count for cause in queue.open(**query).context["causes"]] == [5]
     assert len(queue.send(queue.open_dialog(**query))) == 5
     assert "5 messages, tenant=nordic" in text(queue.open())
 

@@ -57,12 +57,12 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
     ):
         assert problem in text(client.post(url, {"team": "payments"} | wrong))
     assert not DeadLetterSource.objects.exists() and not Event.objects.filter(kind="source.defined").exists()
-    assert "4 open" in text(
+    assert "4 messages" in text(
         client.post(url, {"listed": f":{DEAD}", "team": "payments", "masked": "phone, email"}, follow=True)
     )
     letter = DeadLetterSource.objects.get().letters.earliest("pk")
     page = text(client.get(reverse("letter", args=[letter.pk])))
-    assert '"order": 0' in page and "pat@" not in page
+    assert '"order" : 0' in page and "pat@" not in page
     assert "already" in text(sign_in(cora).post(url, {"place": DEAD, "team": "checkout"}))
     assert sign_in(mallory).get(url).status_code == 403
 
@@ -90,7 +90,7 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
 def test_only_its_team_reads_it_in_strict_mode_or_from_outside(source, paul, cora):
     AccessPolicy.objects.update(is_strict=True)
     url = reverse("source", args=[source.pk])
-    assert ["rows" in sign_in(person).get(url).context for person in (paul, cora)] == [True, False]
+    assert ["table" in sign_in(person).get(url).context for person in (paul, cora)] == [True, False]
     for person in (paul, cora):
         person.is_external = True
         person.save()
