@@ -1,4 +1,4 @@
-"""The six states that people see. The database and the API have twelve, which a note tells apart."""
+"""The seven states that people see. The database and the API have twelve, which a note tells apart."""
 
 from collections.abc import Mapping
 from functools import reduce
@@ -11,11 +11,12 @@ from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY, IS_POSSI
 
 State = DeadLetter.State
 ALL = "all"
-UNCLOSED = ("open", "duplicate", "retrying", "set_aside")
+UNCLOSED = ("open", "uncertain", "duplicate", "retrying", "set_aside")
 RESULT_UNKNOWN = "sent, result unknown"
 MARKED_DONE = "marked as processed by hand"
 LABELS: Mapping[str, str] = {
     "open": "Open",
+    "uncertain": "Result unknown",
     "duplicate": "Possible duplicate",
     "retrying": "Redriving",
     "set_aside": "Set aside",
@@ -24,7 +25,7 @@ LABELS: Mapping[str, str] = {
 }
 STATUSES: Mapping[str, tuple[str, str]] = {
     State.OPEN: ("open", ""),
-    State.UNCERTAIN: ("open", "delivery uncertain"),
+    State.UNCERTAIN: ("uncertain", "delivery uncertain"),
     State.QUEUED: ("retrying", "not sent yet"),
     State.PUBLISHING: ("retrying", ""),
     State.PUBLISHED: ("retrying", "sent"),
@@ -44,7 +45,7 @@ def describe(letter: DeadLetter) -> tuple[str, str]:
     notes = [note]
     if letter.twin_id and status != "duplicate":
         notes.append("possible duplicate")
-    elif letter.redrive_count and status in ("open", "retrying", "set_aside"):
+    elif letter.redrive_count and status in ("open", "uncertain", "retrying", "set_aside"):
         notes.insert(0, "failed twice" if letter.redrive_count == 1 else f"failed {letter.redrive_count + 1} times")
     return status, ", ".join(filter(None, notes))
 
@@ -55,7 +56,7 @@ def _describe_state(letter: DeadLetter) -> tuple[str, str]:
     if letter.state == State.PARKED and letter.is_undecided:
         return "open", "left out of redrives until you reopen it"
     if letter.state == State.UNCERTAIN and letter.is_result_unknown:
-        return "open", RESULT_UNKNOWN
+        return "uncertain", "sent"
     if letter.state == State.PRESUMED_RESOLVED and letter.moved_by_id:
         return "done", MARKED_DONE
     return STATUSES[letter.state]
@@ -64,7 +65,7 @@ def _describe_state(letter: DeadLetter) -> tuple[str, str]:
 def list_conditions(name: str) -> list[Q]:
     """Split a status, or a state as the API names it, into parts that an index has in order. [] for other names."""
     if name == "open":
-        return [Q(state=State.OPEN), Q(state=State.UNCERTAIN), IS_PARKED_BY_REGISTRY & Q(twin_id=None)]
+        return [Q(state=State.OPEN), IS_PARKED_BY_REGISTRY & Q(twin_id=None)]
     if name == "duplicate":
         return [IS_POSSIBLE_DUPLICATE]
     if name == "set_aside":

@@ -374,12 +374,12 @@ UNDECIDED = (Q(state=DeadLetter.State.OPEN), Q(state=DeadLetter.State.UNCERTAIN)
 IS_UNDECIDED = Q(state__in=("open", "uncertain", "parked")) & (~Q(state="parked") | Q(moved_by__isnull=True))
 """The same as one condition, whose list of states an index can answer."""
 IS_POSSIBLE_DUPLICATE = Q(state=DeadLetter.State.PARKED, twin_id__isnull=False)
-IS_OPEN = IS_UNDECIDED & Q(twin_id__isnull=True)
-"""What the console calls open. Possible duplicates have their own count."""
+IS_OPEN = Q(state__in=("open", "parked"), twin_id__isnull=True) & (Q(state="open") | Q(moved_by__isnull=True))
+"""What the console calls open. Possible duplicates and unknown results have their own counts."""
 
 
 def select_undecided(outer_field: str) -> models.QuerySet[Any]:
-    """Select open messages, without possible duplicates, for a source or group in an outer query."""
+    """Select the open messages of a group in an outer query."""
     return DeadLetter.objects.filter(IS_OPEN, **{outer_field: OuterRef("pk")}).order_by().values("pk")
 
 

@@ -341,7 +341,7 @@ def test_letter_history_describes_each_state_change(source: DeadLetterSource, on
     for state in ("queued", "publishing", "uncertain"):
         ledger.move(letter, state)
     page_text = text(get_letter_page(letter, oncall))
-    assert "Open Delivery uncertain just now , by the registry" in page_text
+    assert "Result unknown Delivery uncertain just now , by the registry" in page_text
     assert "Open Reopened just now , by Otto Oncall Fixed" in page_text
     assert "Set aside Held back just now , by Otto Oncall Wait for the fix" in page_text
     assert "Open Collected just now , by the registry" in page_text

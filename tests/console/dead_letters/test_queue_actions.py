@@ -161,7 +161,7 @@ def test_a_possible_duplicate_is_compared_and_never_sent_in_passing(queue, mallo
     queue.configure(mode="consume", open_since=timezone.now())
     [twin] = letters.collect(queue.source, BrokerMessage("", b"order", mark="m"))
     copy, second = letters.collect(queue.source, *[BrokerMessage("", b"order", mark="m", is_redelivered=True)] * 2)
-    assert "1 open and 2 possible duplicates" in text(queue.browser.get("/"))
+    assert f"1 waiting in {queue.source.place}. 2 possible duplicates" in text(queue.browser.get("/"))
     assert read_count(queue.open()) == 1 and "2 possible duplicates are left out" in text(queue.open_dialog())
     assert "has not been sent" in text(open_letter(queue, copy))
 

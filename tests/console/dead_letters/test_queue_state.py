@@ -200,7 +200,7 @@ def test_a_paused_redrive_is_named_with_its_messages(stream):
         assert stream.open(name).select(f"a[href='{reverse('redrive', args=[job.pk])}']"), name
 
 
-@pytest.mark.parametrize(("minutes", "words"), [(3, "not taken")])
+@pytest.mark.parametrize(("minutes", "words"), [(3, "not taken"), (11, "result unknown")])
 def test_messages_sent_to_a_queue_without_a_consumer_neither_wait_nor_vanish(stream, minutes, words):
     stream.fail(21)
     stream.work()

@@ -159,14 +159,14 @@ def test_new_environments_get_the_rule_of_their_installation(catalog, ada):
     assert [save("qa"), save("live", is_production=True), save("upgraded")] == ["never", "many", "always"]
 
 
-def test_people_see_six_states(source, valkey, lead):
+def test_people_see_seven_states(source, valkey, lead):
     first, second, third, _ = source.letters.order_by("pk")
     actions.park(source, [first.pk], reason="Later", by=lead)
     actions.archive(source, [second.pk], reason="Later", by=lead)
     send(lead, open_dialog(lead, source, letters=third.pk))
     background.drive_redrives()
     browser, url = sign_in(lead), reverse("source", args=[source.pk])
-    assert "Open Possible duplicate Redriving Set aside Done Discarded" in text(browser.get(url))
+    assert "Open Result unknown Possible duplicate Redriving Set aside Done Discarded" in text(browser.get(url))
     states = ("open", "retrying", "set_aside", "done", "archived")
     assert [len(browser.get(url, {"state": state}).context["page"].rows) for state in states] == [1, 1, 2, 0, 1]
 

@@ -106,7 +106,7 @@ def test_dialog_warns_if_another_key_would_lose_a_second_failure(shop):
     shop.channel.basic_nack(shop.receive()[-1].delivery_tag, multiple=True, requeue=False)
     on_call.work_until_shown(shop.browser, "3 of 3 sent, result unknown")
     assert shop.channel.queue_declare(shop.name, passive=True).method.message_count == 3
-    assert DeadLetter.objects.count() == len(on_call.list_letters(shop.browser, "open")) == 3
+    assert DeadLetter.objects.count() == len(on_call.list_letters(shop.browser, "uncertain")) == 3
 
 
 def test_way_back_is_followed_through_a_policy(shop):
