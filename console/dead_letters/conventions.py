@@ -1,6 +1,7 @@
 """Where a team's own code describes a failure, with a preview on stored messages."""
 
 from copy import copy
+from dataclasses import dataclass
 from functools import cached_property, partial
 from http import HTTPStatus
 from typing import Any
@@ -25,6 +26,29 @@ from registry.dead_letters.content import contents
 from registry.models import DeadLetterSource
 
 TEMPLATE = "console/dead_letters/sources/conventions.html"
+FOLDED_FIELDS = {
+    "More about the failure": (
+        "consumer_header",
+        "attempts_header",
+        "failed_at_header",
+        "event_type_header",
+        "id_header",
+    ),
+    "What a redrive sends": (
+        *("original_message_field", "is_original_base64", "original_key_field", "original_headers_field"),
+        *("removed_headers", "removes_mapped_fields"),
+    ),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Fold:
+    title: str
+    fields: list[forms.BoundField]
+
+    @property
+    def is_open(self) -> bool:
+        return any(field.value() or field.errors for field in self.fields)
 
 
 class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for the checker only
@@ -80,6 +104,15 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
     def preview(self) -> contents.Preview | None:
         self.is_valid()  # This copies the typed values to the instance.
         return contents.preview(self.instance, self.position) if self.may_read else None
+
+    def list_main_fields(self) -> list[forms.BoundField]:
+        return [self[name] for name in ("error_message_header", "error_class_header", "stack_header", "origin_header")]
+
+    def list_folds(self) -> list[Fold]:
+        folds = []
+        for title, names in FOLDED_FIELDS.items():
+            folds.append(Fold(title, [self[name] for name in names if name in self.fields]))
+        return folds
 
     def list_suggestions(self) -> list[tuple[str, object]]:
         suggestions = self.preview.suggestions if self.preview else {}

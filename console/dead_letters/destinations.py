@@ -33,16 +33,16 @@ class DestinationForm(forms.Form):
     topic = forms.CharField(
         max_length=300,
         label="Send to",
-        help_text="To reach only the consumer that failed, enter its own queue or retry topic.",
+        help_text="The consumer's own queue or retry topic.",
     )
     origin = forms.CharField(
         required=False,
         max_length=300,
-        label="Failed in",
-        help_text="The topic or queue where the messages failed. Leave it empty if that is the destination.",
+        label="Messages from",
+        help_text="The topic or queue that their headers name. Empty means the destination itself.",
     )
     consumer = forms.CharField(
-        required=False, max_length=300, label="Consumer group", help_text="Leave it empty for all groups."
+        required=False, max_length=300, label="Consumer group", help_text="Empty means all groups."
     )
 
     def __init__(self, *args: Any, source: DeadLetterSource, **kwargs: Any) -> None:

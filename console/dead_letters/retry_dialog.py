@@ -110,10 +110,10 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
     if not selector.is_searched(letter_source):
         messages.warning(request, "The search has not finished. Nothing was sent.")
         return redirect(filters.build_url(letter_source))
+    if waiting_page := rereading.hold_dialog(request, letter_source, selector, back=filters.build_url(letter_source)):
+        return waiting_page
     selection = selector.select(letter_source)
     letters = selection.of_state(DeadLetter.State.OPEN).order_by()
-    if waiting_page := rereading.hold_dialog(request, letter_source, letters, back=filters.build_url(letter_source)):
-        return waiting_page
     newest_edit = PayloadEdit.objects.filter(letter__in=letters).aggregate(key=Max("pk"))["key"] or 0
     is_content_gone = round_trip.is_content_gone(letter_source, letters)
     questions = [] if is_content_gone else proposals.list_questions(letter_source, letters)

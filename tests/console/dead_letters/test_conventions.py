@@ -57,9 +57,7 @@ def test_the_preview_is_masked_and_saves_nothing(source, cora):
     letters.collect(source, build_message(1), build_message(2))
     page = text(post(source, cora, **CONVENTIONS, preview="0"))
     assert f"Error No account for {HIDDEN} Error class a.Missing Stack a.Missing: no" in page
-    assert (
-        "Origin orders.events Consumer Not found Tries Not found Time Not found Event type Not found ID order-2" in page
-    )
+    assert "Origin orders.events ID order-2" in page
     assert "X-Tries 3 Removed tenant nl {" in page
     assert "ann@example.com" not in page
     assert page.count("matches nothing") == 1

@@ -107,6 +107,14 @@ def test_the_dialog_waits_and_then_opens(source, lead):
     assert open_dialog(lead, source).context["sending"] == IN_TOPIC
 
 
+def test_the_dialog_of_a_cause_waits_until_all_are_regrouped(source, lead):
+    group_id = source.letters.get(origin="refunds").group_id
+    sources.change_conventions(source, error_message_header="acme-trouble", by=lead)
+    assert is_waiting_page(open_dialog(lead, source, group=group_id))
+    refreshing.refresh_all()
+    assert open_dialog(lead, source, group=group_id).context["plan"].total == 1
+
+
 def test_a_dialog_that_was_open_before_the_change_sends_nothing(source, lead):
     first = set_destination(source, lead)
     refreshing.refresh_all()
