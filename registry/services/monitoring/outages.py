@@ -27,6 +27,7 @@ from registry.models import (
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, TRAFFIC_RETENTION
 from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, SIGNED_PERCENT, Health, find_window_start, select_health
+from registry.services.live.safeguard import SUSPICION_WINDOW
 from registry.services.monitoring import latest_calls, outage_changes, reported_timeouts
 from registry.services.monitoring.reported_timeouts import ReportedTimeouts
 from registry.support.shortening import shorten, widen
@@ -381,17 +382,25 @@ def _get_revision_id(caller: Caller) -> int:
 
 
 def _add_changes(outages: list[Outage]) -> None:
+    earliest = min(outage.since for outage in outages) - SUSPICION_WINDOW
     providers = {outage.system.slug for outage in outages if not outage.lacks_credentials}
-    onward = IndexedContract.objects.filter(is_compared=True, consumer_slug__in=providers)
+    onward = IndexedContract.objects.filter(
+        is_compared=True, consumer_slug__in=providers, revision__integration__releases__released_at__gte=earliest
+    )
     onward_ids = defaultdict(set)
     for provider, integration_id in onward.values_list("consumer_slug", "revision__integration"):
         onward_ids[provider].add(integration_id)
     integration_ids = {}
     for outage in outages:
-        integration_ids[outage.group] = {caller.integration.pk for caller in outage.callers}
+        integration_ids[outage.group] = {
+            caller.integration.pk for caller in outage.callers if _needs_history(caller, earliest)
+        }
         if not outage.lacks_credentials:
             integration_ids[outage.group] |= onward_ids[outage.system.slug]
-    releases = Release.objects.filter(integration__in=set().union(*integration_ids.values()))
+    changed_ids = set().union(*integration_ids.values())
+    if not changed_ids:
+        return
+    releases = Release.objects.filter(integration__in=changed_ids)
     releases = releases.select_related("revision", "integration", "override").order_by("-number")
     history = defaultdict(list)
     for release in releases.defer("body", "revision__document", "integration__search_text"):
@@ -404,6 +413,11 @@ def _add_changes(outages: list[Outage]) -> None:
         outage.changes = [change.release for change in changes]
         outage.earlier_release = _find_rollback_target(outage, changes)
     _add_earlier_releases(list(chain.from_iterable(outage.callers for outage in outages)), history)
+
+
+def _needs_history(caller: Caller, earliest: datetime) -> bool:
+    """Calls that their timeout cuts off may use an earlier release, however old the last one is."""
+    return caller.release is not None and (caller.release.released_at >= earliest or caller.reading.cause == "cut_off")
 
 
 def _find_rollback_target(outage: Outage, changes: list[outage_changes.Change]) -> Release | None:
