@@ -128,9 +128,9 @@ BUGS = {
         needs=RABBITMQ,
     ),
     "a letter that was returned taken for another": Bug(
-        "registry/dead_letters/collection/deduplication.py",
-        "if expected[twin] == message.delivered and batch_by_id[twin] not in returned_batches",
-        "if expected[twin] is None and batch_by_id[twin] not in returned_batches",
+        "registry/dead_letters/collection/redeliveries.py",
+        "twin.expected_count == message.delivered",
+        "twin.expected_count is None",
         (f"{LEASE_TESTS}::test_identical_letters_survive_a_kill_between_commit_and_acknowledgement",),
         needs=RABBITMQ,
     ),

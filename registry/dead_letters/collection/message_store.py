@@ -15,11 +15,10 @@ from registry.dead_letters.collection.deduplication import (
     find_already_copied,
     find_known_identities,
     find_possible_repeats,
-    find_redelivered,
-    match_own_attempts,
-    select_unsettled,
 )
 from registry.dead_letters.collection.leases import SourceLease
+from registry.dead_letters.collection.own_messages import lock_own_attempts
+from registry.dead_letters.collection.redeliveries import match_redelivered, select_unsettled, store_delivery_counts
 from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.redrives import addressees, returns
 from registry.dead_letters.redrives.messages import find_addressee
@@ -68,12 +67,13 @@ def store(
     locked_source = lease.lock_source()
     now = timezone.now()
     source = lease.source
-    redelivered = find_redelivered(source, messages, is_all=is_all)
-    copied_positions = find_already_copied(lease, messages)
+    redeliveries = match_redelivered(source, messages, is_all=is_all)
+    store_delivery_counts(source, redeliveries)
+    copied_positions = find_already_copied(source, messages)
     fresh_messages = [
         message
         for position, message in enumerate(messages)
-        if position not in redelivered and position not in copied_positions
+        if position not in redeliveries.letter_ids and position not in copied_positions
     ]
     letters = _build_letters(lease, fresh_messages, now)
     refreshing.request_named_schemas(lease.design)
@@ -90,7 +90,7 @@ def store(
         locked_source.depth = max(0, uncollected_count - len(messages))
     locked_source.save(update_fields=("harvested", "depth", "lease_until", "cursor", "skipped_at"))
     unsettled = [letter.pk for letter, _ in new_pairs if letter.unsettled_count is not None]
-    return StoredBatch(len(new_pairs), [*unsettled, *redelivered.values()])
+    return StoredBatch(len(new_pairs), [*unsettled, *redeliveries.letter_ids.values()])
 
 
 @transaction.atomic
@@ -117,7 +117,7 @@ def _build_letters(
     source = lease.source
     design = lease.design
     design.steps = parsing.MAX_STEPS
-    attempts = match_own_attempts(source, messages)
+    attempts = lock_own_attempts(source, messages)
     letters = [
         parsing.build_dead_letter(source, message, design, at=at, attempt=attempts.get(number))
         for number, message in enumerate(messages)
