@@ -100,7 +100,7 @@ def _build_field_card(field: SharedField, total: int, filters: LetterFilters) ->
 def _build_column_cards(sample: list[DeadLetter], columns: list[str], filters: LetterFilters) -> Iterator[Card]:
     earlier_texts = []
     for column in columns:
-        texts = [getattr(letter, column) for letter in sample]
+        texts = [_read_column(letter, column) for letter in sample]
         counts = Counter(text for text in texts if text and HIDDEN not in text)
         if not counts or texts in earlier_texts:
             continue
@@ -109,6 +109,13 @@ def _build_column_cards(sample: list[DeadLetter], columns: list[str], filters: L
         for text, count in counts.most_common(MAX_VALUES):
             bars.append(Bar(label=text, count=count, total=len(sample), query=filters.change(**{column: text}).query))
         yield Card(LABELS[column], bars, len(counts) > len(bars), is_common=len(counts) == 1)
+
+
+def _read_column(letter: DeadLetter, column: str) -> str:
+    """A queue in which a message only waited is neither its origin nor its consumer."""
+    if column in ("origin", "consumer") and not letter.is_origin_known:
+        return ""
+    return str(getattr(letter, column))
 
 
 def _add_term(filters: LetterFilters, term: Term) -> str:

@@ -17,7 +17,7 @@ from registry.support.errors import Invalid
 
 PAGE_SIZE = 50
 TOO_SLOW = Problem("search", "takes too long", "Choose an age or a state.")
-SAMPLE_COLUMNS = ("size", "died_at", "harvested_at", "group", *COLUMNS, *ERROR_COLUMNS)
+SAMPLE_COLUMNS = ("size", "died_at", "harvested_at", "group", "is_origin_guessed", *COLUMNS, *ERROR_COLUMNS)
 
 
 class Match(NamedTuple):

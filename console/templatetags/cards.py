@@ -72,6 +72,12 @@ def marked_row(
 
 
 @register.simple_block_tag
+def marked_text(content: SafeString, state: str) -> SafeString:
+    """Render an item of `<ul class="rows">` whose sentences all have to stay in sight, such as a warning."""
+    return format_html('<li data-state="{}">{}\n<div>{}</div></li>', state, mark(state), content)
+
+
+@register.simple_block_tag
 def card(
     content: SafeString, heading_id: str, title: str, *, note: object = "", url: str = "", link: str = ""
 ) -> SafeString:

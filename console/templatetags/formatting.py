@@ -134,7 +134,7 @@ def letter_badge(letter: DeadLetter) -> SafeString:
 
 @register.filter
 def error_title(letter: DeadLetter) -> str:
-    return strip_package(letter.error_class) or letter.reason or letter.message or "Unknown cause"
+    return strip_package(letter.error_class) or letter.known_reason or letter.title
 
 
 @register.filter

@@ -78,8 +78,8 @@ def test_the_button_only_counts_what_a_redrive_would_send(queue):
     for state in ("open", "uncertain", "parked"):
         letters.create_letter(queue.source, state=state)
     page = queue.open()
-    assert read_count(page) == 3 and read_texts(page, ".queue-messages header .is-main") == ["Redrive 1…"]
-    assert "delivery uncertain" in read_texts(page, ".queue-state")
+    assert read_count(page) == 2 and read_texts(page, ".queue-messages header .is-main") == ["Redrive 1…"]
+    assert "left out of redrives until you reopen it" in read_texts(page, ".queue-state")
 
 
 def test_a_message_leads_to_the_others_of_its_cause(queue, newest):

@@ -148,6 +148,9 @@ def read_pages(browser, source):
     letter = source.letters.latest("pk")
     urls = [
         reverse("cause", args=[source.pk, letter.group_id]),
+        reverse("source", args=[source.pk]),
+        reverse("letter", args=[letter.pk]),
+        reverse("redrive-new", args=[source.pk]),
     ]
     pages = {}
     for url in urls:
