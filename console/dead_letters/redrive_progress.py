@@ -1,4 +1,4 @@
-"""The progress of a redrive as shown on its page: its waves, and the segments of its progress bar."""
+"""The progress of a redrive as shown on its page: its batch, and the segments of its progress bar."""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -18,18 +18,18 @@ from registry.support.errors import Invalid
 
 WIDTH, HEIGHT = 1_000, 10
 RESULT_STYLES = {
-    Result.PROCESSED: ("done", "done"),
-    Result.STAYED_AWAY: ("skipped", "outline"),
-    Result.TAKEN: ("sending", "half"),
-    Result.CAME_BACK: ("refused", "down"),
-    Result.NOT_KNOWN: ("uncertain", "warning"),
-    Result.REOPENED: ("skipped", "past"),
-    Result.SENT: ("sending", "half"),
+    Result.PROCESSED: ("done", "met"),
+    Result.STAYED_AWAY: ("skipped", "unknown"),
+    Result.TAKEN: ("sending", "unknown"),
+    Result.CAME_BACK: ("refused", "broken"),
+    Result.NOT_KNOWN: ("uncertain", "attention"),
+    Result.REOPENED: ("skipped", "unset"),
+    Result.SENT: ("sending", "unknown"),
 }
-"""The badge and the icon of each result. Only what was processed looks like a success."""
+"""The badge and the mark of each result. Only what was processed looks like a success."""
 NO_REASON = "Redriven without a reason"
 """What the API and the events have if a person gave none."""
-WAVE_NAMES = ("One message", "Ten more", "The rest")
+WAVE_NAMES = ("the first message", "ten more", "the rest")
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,33 +39,22 @@ class Segment:
     state: str
     label: str
     count: int
-    icon: str
-
-
-@dataclass(frozen=True, slots=True)
-class Wave:
-    """A stage of a redrive: first one message, then ten more, then the rest."""
-
-    name: str
-    total: int
-    started_count: int
-    state: str
-    """One of "done", "now" and "later"."""
+    mark: str
 
 
 def build_segments(progress: Progress) -> tuple[Segment, ...]:
     """Return the number of messages in each state, in the order of processing, with skipped ones last."""
     sent_segments = []
-    for name, (_, icon) in RESULT_STYLES.items():
-        sent_segments.append(Segment(name.value, name.label, getattr(progress, name), icon))
+    for name, (_, mark) in RESULT_STYLES.items():
+        sent_segments.append(Segment(name.value, name.label, getattr(progress, name), mark))
     return (
         *sent_segments,
-        Segment("sending", "Sending", progress.sending, "half"),
-        Segment("uncertain", "Uncertain", progress.uncertain, "warning"),
-        Segment("refused", "Refused", progress.refused, "error"),
-        Segment("waiting", "Waiting", progress.waiting, "dashed"),
-        Segment("cancelled", "Cancelled", progress.cancelled, "cross"),
-        Segment("skipped", "Skipped", progress.skipped, "past"),
+        Segment("sending", "Sending", progress.sending, "unknown"),
+        Segment("uncertain", "Uncertain", progress.uncertain, "attention"),
+        Segment("refused", "Refused", progress.refused, "broken"),
+        Segment("waiting", "Waiting", progress.waiting, "unset"),
+        Segment("cancelled", "Cancelled", progress.cancelled, "unset"),
+        Segment("skipped", "Skipped", progress.skipped, "attention"),
     )
 
 
@@ -95,7 +84,7 @@ def build_headline(job: RedriveJob, progress: Progress) -> str:
         (progress.came_back, "failed again"),
         (progress.result_unknown, "sent, result unknown"),
         (progress.acknowledged, "delivered, watching"),
-        (progress.stayed_away, f"didn't fail again within {describe_return_time(job)}"),
+        (progress.stayed_away, f"taken, and not back within {describe_return_time(job)}"),
         (progress.processed, "processed"),
     )
     count, words = max(steps, key=lambda step: step[0])
@@ -112,28 +101,12 @@ def describe_item(item: Any) -> tuple[str, str]:
     return style, Result(item.result).label
 
 
-def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:
-    """Return the waves, each with its progress. Waves without messages are left out."""
-    is_undecided = job.state in (RedriveJob.State.DRAFT, RedriveJob.State.SELECTING)
-    if is_few(progress.total) and (is_undecided or job.wave == len(WAVES)):
-        return []
-    started = progress.total - progress.waiting - progress.cancelled
-    start = 0
-    waves = []
-    for index, end in enumerate((*WAVES, progress.total)):
-        total = max(0, min(end, progress.total) - start)
-        started_in_wave = max(0, min(started - start, total))
-        if total:
-            waves.append(
-                Wave(
-                    WAVE_NAMES[index],
-                    total,
-                    started_in_wave,
-                    _get_wave_state(job, index, is_full=started_in_wave == total),
-                )
-            )
-        start = min(end, progress.total)
-    return waves
+def describe_batch(job: RedriveJob, progress: Progress) -> str:
+    """Name the batch of a running redrive that sends one message, then ten, and then the rest."""
+    is_running = job.state in (RedriveJob.State.CANARY, RedriveJob.State.RUNNING, RedriveJob.State.PAUSED)
+    if not is_running or (is_few(progress.total) and job.wave == len(WAVES)):
+        return ""
+    return f"Batch {job.wave + 1} of {len(WAVE_NAMES)}: {WAVE_NAMES[job.wave]}"
 
 
 def draw_bar(segments: tuple[Segment, ...]) -> SafeString:
@@ -154,10 +127,3 @@ def draw_bar(segments: tuple[Segment, ...]) -> SafeString:
         description,
         format_html_join("", '<rect class="is-{}" x="{}" y="0" width="{}" height="{}"/>', shares),
     )
-
-
-def _get_wave_state(job: RedriveJob, index: int, *, is_full: bool) -> str:
-    if index < job.wave or (is_full and job.state == RedriveJob.State.FINISHED):
-        return "done"
-    active_states = (RedriveJob.State.CANARY, RedriveJob.State.RUNNING, RedriveJob.State.PAUSED)
-    return "now" if index == job.wave and job.state in active_states else "later"

@@ -12,7 +12,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
-from console.dead_letters import redrive_progress, redrive_summary
+from console.dead_letters import redrive_progress, redrive_route, redrive_summary
 from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import describe_error, get_status
 from console.forms.form_pages import FormData
@@ -142,7 +142,8 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "headline": redrive_progress.build_headline(job, progress),
         "has_few_failures": 0 < 2 * (progress.came_back + progress.refused) < progress.total,
         "shows_items": bool(request.GET.get("cursor") or show or progress.uncertain or not progress.total),
-        "waves": redrive_progress.build_waves(job, progress),
+        "batch": redrive_progress.describe_batch(job, progress),
+        "stops": redrive_route.trace_route(job, progress),
         "is_over": is_over,
         "outlook": jobs.load_outlook(job) if progress.awaited or progress.result_unknown else None,
         "refreshes": not is_over or bool(progress.awaited or progress.result_unknown),

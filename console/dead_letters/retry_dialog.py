@@ -15,7 +15,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
-from console.dead_letters import rereading, search_notes, statuses
+from console.dead_letters import redrive_route, rereading, search_notes, statuses
 from console.dead_letters.forms import parse_rate
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.redrive_progress import NO_REASON
@@ -37,6 +37,7 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, PayloadEdit, Person, RedriveJob
 from registry.models.dead_letters.letters import IS_POSSIBLE_DUPLICATE
+from registry.services.monitoring import queue_states
 from registry.support.errors import DomainError, NotAllowed
 from registry.support.shortening import shorten
 
@@ -159,6 +160,8 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         "plan": plan,
         "plans": plans,
         "trips": trips,
+        "queue_state": queue_states.load(letter_source),
+        "routes": {part.topic: redrive_route.plan_route(letter_source, part, trips.get(part.topic)) for part in plans},
         **_describe_outlook(letter_source, plan, trips, sending),
         "is_content_gone": is_content_gone,
         "groups": _choose_groups(letter_source, ready_plans, typed),

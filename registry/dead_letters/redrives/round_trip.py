@@ -3,8 +3,10 @@
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
+from datetime import timedelta
 
 from django.db.models import QuerySet
+from django.utils import timezone
 
 from registry.brokers import (
     BROKERS,
@@ -42,6 +44,7 @@ MAX_RETRY_SECONDS = 86_400
 """Caps the time in wait queues, which is computed from a count of tries that anyone can write into a header."""
 MAX_EXAMINED = 50
 """How many of the newest messages are checked in advance. The others are checked when they are sent."""
+RECENT = timedelta(minutes=5)
 MISSING_ID = (
     "At least one message failed because it has no ID, so consumers can't recognize its duplicates. A redrive adds"
     " none. Have the producer send the event once more, with an ID."
@@ -54,6 +57,8 @@ class RoundTrip:
 
     examined: int = 0
     skipped: int = 0
+    consumers: set[str] = field(default_factory=set)
+    """Where they failed. It has "" if a message doesn't say."""
     example: DeadLetter | None = None
     content: MaskedPayload | None = None
     """The example as its consumer receives it."""
@@ -80,6 +85,12 @@ class RoundTrip:
     refusal: str = ""
     retry_topic: str = ""
     """A topic that only the consumer of the example reads, if the destination has other readers."""
+
+    @property
+    def is_still_failing(self) -> bool:
+        """Whether the newest message is so new that its cause may not be fixed."""
+        newest = self.example
+        return bool(newest and newest.is_failure_time_known and timezone.now() - newest.died_at < RECENT)
 
 
 def describe_doubt(source: DeadLetterSource, trace: RouteTrace) -> str:
@@ -187,6 +198,7 @@ def _examine(
     source = letter.source
     trace = client.trace_route(message)
     trip.examined += 1
+    trip.consumers.add(letter.consumer)
     if sdks.find_missing_id_place(HeaderFields(original.headers)):
         trip.obstacles.add(MISSING_ID)
     trip.is_way_back_confirmed &= trace.failure_places is not None

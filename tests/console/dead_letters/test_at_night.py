@@ -48,7 +48,7 @@ def test_a_source_that_is_no_longer_read_loses_that_error(source):
 def test_dialog_counts_what_still_waits_in_a_queue(source, oncall, mode, is_shown):
     DeadLetterSource.objects.update(mode=mode, depth=18_450)
     dialog = text(sign_in(oncall).get(reverse("redrive-new", args=[source.pk])))
-    assert ("18,450 messages are not yet collected" in dialog) == is_shown
+    assert ("18,450 messages not yet collected" in dialog) == is_shown
 
 
 def test_a_slow_source_ends_its_turn_without_a_pause(source, valkey, monkeypatch):

@@ -30,7 +30,12 @@ pytestmark = pytest.mark.quick
 def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):
     valkey.xgroup_destroy(RETRY, "audit")
     dialog = open_dialog(lead, source)
-    assert "Only billing reads it" in text(dialog) and f"2 to {RETRY} According to the broker, only" in text(dialog)
+    assert "Only billing reads it" in text(dialog)
+    assert [(stop.name, stop.note) for stop in dialog.context["routes"][RETRY]][::2] == [
+        (source.place, "2 messages"),
+        ("billing", "failed there"),
+    ]
+    assert "Only the consumer that failed gets them" in text(dialog)
     send(lead, dialog)
     background.drive_redrives()
     assert (valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (2, 1)
@@ -39,7 +44,8 @@ def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey,
 def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey, lead):
     dialog = open_dialog(lead, source)
     billing = "billing gets 1 message again, in addition to the messages that failed there"
-    assert f"3 to {TOPIC} {billing} payment-workers gets 3 messages again 1 message may not" in text(dialog)
+    assert f"3 to {TOPIC}" in text(dialog) and f"{billing} payment-workers gets 3 messages again" in text(dialog)
+    assert "1 message may not reach" in text(dialog)
     assert "There is no stream refunds" in text(dialog) and "Sent at once" in text(dialog)
     assert b'value="send"' in dialog.content and "can't be redriven yet" not in text(dialog)
     assert not source.destinations.exists()
@@ -71,7 +77,7 @@ def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consume
     send(lead, open_dialog(lead, source, origin=TOPIC))
     assert (background.drive_redrives(), valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (3, 2, 1)
     job = RedriveJob.objects.get()
-    assert f"to {RETRY} to {TOPIC}" in text(sign_in(lead).get(reverse("redrive", args=[job.pk])))
+    assert f"{RETRY}, {TOPIC} 3 sent" in text(sign_in(lead).get(reverse("redrive", args=[job.pk])))
     valkey.xreadgroup("billing", "one", {RETRY: ">"}, noack=True)
     assert consumption.record_reading(job) and consumption.select_unread().count() == 1
     valkey.xreadgroup("connect-mail", "one", {TOPIC: ">"}, noack=True)

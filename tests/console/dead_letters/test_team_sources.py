@@ -126,7 +126,7 @@ def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, pa
     assert plan_all(source, ops_on_call).other_destinations == (OtherDestination(TOPIC, 1),)
     job = redriving.drive(redriving.start_redrive(source, by=ops_on_call))
     assert "Redrive 2 messages of" in text(sign_in(zoe).get("/"))
-    assert f"to {RETRY}" in text(sign_in(zoe).get(reverse("redrive", args=[job.pk])))
+    assert f"{RETRY} 0 sent" in text(sign_in(zoe).get(reverse("redrive", args=[job.pk])))
     waiting, now = job.items.filter(state="waiting")[0], timezone.now()
     as_in_release_0_2 = {"number": 1, "fence": 1, "wire_id": "a", "claimed_at": now, "lease_until": now}
     with pytest.raises(IntegrityError, match="attempt_knows_destination"), transaction.atomic():
