@@ -168,7 +168,7 @@ class SourceSettingsForm(forms.Form):
     returns_within_seconds = forms.IntegerField(
         initial=600,
         label="Back within",
-        help_text="A redriven message is done if it doesn't fail again within this time after a consumer took it.",
+        help_text="A redriven message is closed if it doesn't come back within this time after a consumer took it.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
     partitioner = forms.ChoiceField(

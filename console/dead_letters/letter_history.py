@@ -14,7 +14,7 @@ STATE_TEXTS: Mapping[str, str] = {
     State.PUBLISHED: "confirmed by the broker",
     State.UNCERTAIN: "delivery uncertain",
     State.RESOLVED: "processed, as reported by its consumer",
-    State.PRESUMED_RESOLVED: "didn't fail again",
+    State.PRESUMED_RESOLVED: "taken, not back",
     State.RETURNED: "failed again",
     State.PARKED: "held back",
     State.ARCHIVED: "no redrive is planned",

@@ -67,7 +67,7 @@ def test_a_redrive_has_at_most_250_words(live_server, phone, approved, stream, o
     assert redriving.drive(run_cycles(job)).state == "finished"
     letters.collect(source, BrokerMessage("900", b"{}", message_id=source.letters.earliest("pk").wire_id))
     words = read_page("finished")
-    assert words.index("59 of 60 didn't fail again") < words.index("failed again")
+    assert words.index("59 of 60 taken, and not back") < words.index("failed again")
     phone.get_by_role("link", name="Show the 1 that failed again").click()
     expect(phone.locator("#items tbody tr")).to_be_visible()
 

@@ -57,7 +57,7 @@ class Progress:
     resolved: int
     """Messages whose consumer reported that they were processed."""
     presumed_resolved: int
-    """Messages that didn't fail again, or that a person marked as processed. For the counts below, see `Result`."""
+    """Messages that didn't come back, or that a person marked as processed. For the counts below, see `Result`."""
     processed: int
     stayed_away: int
     acknowledged: int

@@ -11,9 +11,6 @@ from registry.models import DeadLetter, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_SENT
 from registry.services.notifications import redrive_notices
 
-RELEASED_WORDS = "taken and not come back"
-"""Events keep these words, because programs receive them."""
-
 
 def send_due() -> None:
     for job in _select_due().select_related("source"):
@@ -45,7 +42,18 @@ def _send(job: RedriveJob) -> None:
         if progress.result_unknown or progress.uncertain:
             summary += " Check the consumer's log, and decide about those that aren't known."
     jobs.record_event(kind, job, by=None, summary=summary, question=job.question, progress=asdict(progress))
-    redrive_notices.notify_redrive(job, kind, title, summary.replace(RELEASED_WORDS, "didn't fail again"))
+    redrive_notices.notify_redrive(job, kind, title, summary + _explain(progress))
+
+
+def _explain(progress: jobs.Progress) -> str:
+    """Only people get this. The event keeps its released words, because programs receive them."""
+    explanation = ""
+    if progress.resolved:
+        explanation += " A consumer's report means: processed, or skipped as a duplicate."
+    if progress.stayed_away:
+        subject = "they" if progress.stayed_away == progress.total else "those that didn't come back"
+        explanation += f" Whether {subject} were processed is not known. Look in the consumer's log."
+    return explanation
 
 
 def _summarize(job: RedriveJob, progress: jobs.Progress) -> str:
@@ -55,7 +63,7 @@ def _summarize(job: RedriveJob, progress: jobs.Progress) -> str:
         "with uncertain delivery": progress.uncertain,
         "with an unknown result": progress.result_unknown,
         "processed": progress.processed,
-        f"{RELEASED_WORDS} within {describe_return_time(job)}": progress.stayed_away,
+        f"taken and not come back within {describe_return_time(job)}": progress.stayed_away,
         "sent without a result yet": progress.awaited + progress.sending,
         "reopened": progress.reopened,
         "not sent": progress.waiting + progress.cancelled,

@@ -35,7 +35,7 @@ class Result(models.TextChoices):
     """Each sent message has one. The values are the API's names, where it has the same count."""
 
     PROCESSED = "processed", "Processed"
-    STAYED_AWAY = "stayed_away", "Didn't fail again"
+    STAYED_AWAY = "stayed_away", "Taken, not back"
     TAKEN = "acknowledged", "Delivered, watching"
     CAME_BACK = "came_back", "Failed again"
     NOT_KNOWN = "result_unknown", "Sent, result unknown"
@@ -155,7 +155,7 @@ def _mark_taken(items: QuerySet[RedriveItem], now: datetime) -> None:
 
 
 def decide_results(*, at: datetime | None = None) -> int:
-    """Close the messages that a consumer took and that didn't fail again, and return how many.
+    """Close the messages that a consumer took and that didn't come back, and return how many.
 
     That is only known once `returns_within_seconds` have passed, and the source was then read to its end.
     """

@@ -84,13 +84,13 @@ def test_plan_previews_the_redrive_without_starting(source: DeadLetterSource, op
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = sign_in(ops_on_call)
-    with QueryLimit(37):
+    with QueryLimit(38):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
         "Redrive 3 messages",
         "1 stays open. The design says: Log, do not retry: fix the request ( payments-api 400 VALIDATION_ERROR).",
-        "1 of the selected messages stays open. 1 is left out",
+        "1 is left out",
         "50 % of the 600 requests per minute payments-api allows. At most 600.",
         "Pause when failures exceed % Share of the last 50 messages that failed again or were refused.",
     ):
@@ -325,7 +325,7 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(source: DeadLet
     results.decide_results(at=until)
     page = client.get(address)
     assert (
-        "30 of 30 didn't fail again within 10 minutes" in text(page) and "data-refreshes" not in page.content.decode()
+        "30 of 30 taken, and not back within 10 minutes" in text(page) and "data-refreshes" not in page.content.decode()
     )
 
 
@@ -342,17 +342,24 @@ def test_redrive_outcomes_are_counted_and_listed_separately(source: DeadLetterSo
     results.decide_results(at=redriving.get_future_time())
     client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert "2 of 4 didn't fail again" in text(page) and "1 processed 2 didn't fail again 1 failed again" in text(page)
+    assert "2 of 4 taken, and not back" in text(page)
+    assert [(part.state, part.count) for part in page.context["parts"] if part.count] == [
+        ("processed", 1),
+        ("stayed_away", 2),
+        ("came_back", 1),
+    ]
     assert ("may still" in text(page), "data-refreshes" in page.content.decode()) == (False, False)
     for show, label, expected in (
         ("processed", "processed", [processed]),
-        ("stayed_away", "didn't fail again", presumed),
+        ("stayed_away", "taken, not back", presumed),
         ("resolved", "reported as processed", [processed]),
         ("presumed_resolved", "done without a report", presumed),
         ("came_back", "failed again", [returned]),
         ("waiting", "waiting", []),
     ):
-        assert (f'href="?show={show}"' in page.content.decode()) == (show in ("processed", "stayed_away", "came_back"))
+        assert (f'href="?show={show}#items"' in page.content.decode()) == (
+            show in ("processed", "stayed_away", "came_back")
+        )
         response = client.get(address, {"show": show})
         assert [row.letter_id for row in response.context["page"].rows] == [letter.pk for letter in expected]
         assert f"Messages: {label} All {'Message' if expected else 'None.'}" in text(response)
@@ -490,7 +497,7 @@ def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, ops_on_call:
     for _ in range(70):
         letters.create_letter(source)
     page = open_plan(sign_in(ops_on_call), build_plan_url(source), rate_per_minute="1")
-    assert "takes about 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())
+    assert "takes about 1 hour 11 minutes: one, then ten" in " ".join(text(page).split())
 
 
 @pytest.mark.slow

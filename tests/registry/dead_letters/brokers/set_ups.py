@@ -67,7 +67,7 @@ class Scenario:
         page = on_call.open_retry(self.browser)
         words, received = text(page), set(self.read_orders("received"))
         assert not re.search(r"\d processed|Processed|[Aa]cknowledged", words), words
-        for count in re.findall(r"(\d+)(?: of \d+)? (?:delivered|didn't fail again|failed again)", words):
+        for count in re.findall(r"(\d+)(?: of \d+)? (?:delivered|taken, and not back|failed again)", words):
             assert int(count) <= len(received), words
         for row in page.content.decode().split('<th scope="row"')[1:]:
             order = re.findall(r"A-\d+", row)[0]
@@ -116,7 +116,7 @@ class Scenario:
         self.set_mode("hung")
         self.retry()
         if commits_early:
-            self.work_until_shown("didn't fail again")
+            self.work_until_shown("taken, and not back")
         else:
             self.work_until_shown("3 of 3 sent, result unknown")
             assert (self.list_orders("open"), self.list_orders("done")) == (ORDERS, [])
@@ -130,10 +130,10 @@ class Scenario:
         self.retry()
         self.work_until_shown("3 of 3 delivered, watching")
         DeadLetterSource.objects.update(returns_within_seconds=3)
-        self.work_until_shown("3 of 3 didn't fail again")
+        self.work_until_shown("3 of 3 taken, and not back")
         assert "billed L-" in self.log.read_text()[self.log_start :]
         on_call.work()
-        assert "Messages: 3 didn't fail again" in text(self.browser.get("/"))
+        assert "Messages: 3 taken and not come back" in text(self.browser.get("/"))
         work = read_work(self.log)
         assert [line for line in work if line.startswith("billed")] == [f"billed {order}" for order in ORDERS]
         assert (self.list_orders("open"), self.list_orders("done")) == ([], ORDERS)

@@ -93,7 +93,7 @@ def test_message_keeps_its_exchange_and_key_and_some_fail_again(shop):
     assert (first.exchange, first.routing_key) == (shop.name, shop.name)
     shop.channel.basic_ack(second.delivery_tag, multiple=True)
     shop.channel.basic_reject(third.delivery_tag, requeue=False)
-    on_call.work_until_shown(shop.browser, "2 of 3 didn't fail again")
+    on_call.work_until_shown(shop.browser, "2 of 3 taken, and not back")
     assert "1 failed again" in text(on_call.open_retry(shop.browser))
 
 
@@ -116,7 +116,7 @@ def test_way_back_is_followed_through_a_policy(shop):
     )
     on_call.work_until(lambda: "would drop a second failure" in text(on_call.open_dialog(shop.browser)))
     shop.channel.queue_bind(f"{shop.name}.dlq", f"{shop.name}.dlx", "other")
-    assert "The broker confirms that" in text(on_call.open_dialog(shop.browser))
+    assert "What the consumer rejects comes back here" in text(on_call.open_dialog(shop.browser))
 
 
 @pytest.mark.parametrize("accident", ["queue_purge", "queue_delete"])
@@ -153,7 +153,7 @@ def test_hung_consumer_holds_back_the_next_wave_until_it_acknowledges(shop):
     assert shop.receive() == []
     shop.channel.basic_ack(delivery.delivery_tag)
     on_call.work_until(lambda: RedriveItem.objects.filter(state="sent").count() == 11)
-    assert "1 of 60 didn't fail again" in text(on_call.open_retry(shop.browser))
+    assert "1 of 60 taken, and not back" in text(on_call.open_retry(shop.browser))
 
 
 def test_without_the_management_api_the_result_is_unknown(shop):
@@ -176,7 +176,7 @@ def test_user_with_few_rights_is_told_what_is_missing(shop):
     shop.manage(f"permissions/%2F/{shop.name}", rights | {"write": "^amq\\.default$"})
     shop.retry()
     shop.channel.basic_ack(shop.receive()[-1].delivery_tag, multiple=True)
-    on_call.work_until_shown(shop.browser, "3 of 3 didn't fail again")
+    on_call.work_until_shown(shop.browser, "3 of 3 taken, and not back")
 
 
 def test_memory_alarm_causes_a_wait_that_is_named(founder, tmp_path):
@@ -207,7 +207,7 @@ def test_nobody_listens_unless_the_queue_is_polled(shop):
     shop.take_over(1)
     assert "Nobody is listening" in text(on_call.open_dialog(shop.browser))
     shop.receive()
-    on_call.work_until(lambda: "can't see whether a consumer" in text(on_call.open_dialog(shop.browser)))
+    on_call.work_until(lambda: "Is the consumer running?" in text(on_call.open_dialog(shop.browser)))
 
 
 def test_message_is_taken_although_newer_ones_always_wait(shop):
@@ -240,4 +240,4 @@ def test_missing_statistics_are_not_zero(founder, tmp_path):
         dialog = shop.retry()
         assert "RabbitMQ collects no statistics" in dialog and "would drop" not in dialog
         shop.channel.basic_ack(next(shop.channel.consume(shop.queue))[0].delivery_tag)
-        on_call.work_until_shown(founder, "1 of 1 didn't fail again")
+        on_call.work_until_shown(founder, "1 of 1 taken, and not back")

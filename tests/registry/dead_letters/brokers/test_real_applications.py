@@ -120,7 +120,7 @@ def test_spring_kafka_orders_are_redriven_to_the_group_that_failed(incident, url
         assert "3 to orders shipping gets 3 messages again" in text(incident.get_plan(letter))
         incident.allow(origin="orders", consumer="billing", topic="orders-billing-retry")
         plan = incident.get_plan(letter)
-        assert "3 to orders-billing-retry According to the broker, only" in text(plan)
+        assert "3 to orders-billing-retry" in text(plan) and "Only the consumer that failed" in text(plan)
 
         (tmp_path / "repaired").touch()
         incident.redrive(plan)

@@ -37,18 +37,24 @@ def play_on_rabbitmq(scenario, urls, command, *options):
 
 
 def test_nestjs(scenario, urls):
-    assert "The broker confirms that" in play_on_rabbitmq(scenario, urls, build_node_command("with-nestjs.mjs"))
+    assert "What the consumer rejects comes back here" in play_on_rabbitmq(
+        scenario, urls, build_node_command("with-nestjs.mjs")
+    )
     scenario.judge_previews()
     assert {letter.event_type for letter in DeadLetter.objects.all()} == {"order.placed"}
 
 
 def test_faststream(scenario, urls):
-    assert "The broker confirms that" in play_on_rabbitmq(scenario, urls, build_python_command("with_faststream"))
+    assert "What the consumer rejects comes back here" in play_on_rabbitmq(
+        scenario, urls, build_python_command("with_faststream")
+    )
 
 
 @pytest.mark.parametrize("variant", ["alone", "audited"])
 def test_celery(scenario, urls, variant):
-    assert "The broker confirms that" in play_on_rabbitmq(scenario, urls, build_python_command("with_celery"), variant)
+    assert "What the consumer rejects comes back here" in play_on_rabbitmq(
+        scenario, urls, build_python_command("with_celery"), variant
+    )
     assert {letter.attempts for letter in DeadLetter.objects.all()} == {3}
 
 
@@ -58,7 +64,7 @@ def build_watermill_command(folder):
 
 
 def test_watermill(scenario, urls, tmp_path):
-    assert "can't verify this route" in play_on_rabbitmq(scenario, urls, build_watermill_command(tmp_path))
+    assert "Do new failures come back here?" in play_on_rabbitmq(scenario, urls, build_watermill_command(tmp_path))
     scenario.judge_previews()
 
 

@@ -26,7 +26,7 @@ def test_sqs(scenario, urls, monkeypatch, ending):
     monkeypatch.setenv("LIVE_PER_SECOND", "1")
     with scenario.run_consumers(build_python_command("with_boto3"), urls[servers.run_sqs], ending):
         scenario.connect(f":{scenario.name}-dlq{ending}", kind="sqs", url=urls[servers.run_sqs])
-        assert "The broker confirms that" in scenario.play()
+        assert "What the consumer rejects comes back here" in scenario.play()
 
 
 def test_spring_kafka(scenario, urls, tmp_path):
@@ -35,7 +35,8 @@ def test_spring_kafka(scenario, urls, tmp_path):
         build_java_command("spring-kafka", "RetryTopics", tmp_path), server, has_two_threads=True
     ):
         scenario.connect(f":{scenario.name}-dlq", kind="kafka", url=f"kafka://{server}")
-        assert f"3 to {scenario.name}-retry-500 According to the broker, only" in scenario.play()
+        dialog = scenario.play()
+        assert f"3 to {scenario.name}-retry-500" in dialog and "Only the consumer that failed" in dialog
 
 
 @pytest.mark.parametrize("variant", ["headers", "envelope"])

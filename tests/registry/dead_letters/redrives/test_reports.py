@@ -22,8 +22,8 @@ def test_result_is_told_once_when_the_messages_have_stayed_away(source, stream, 
     stream.consume()
     assert (run_cycles(job).state, list_reports()) == ("finished", [])
     wait()
-    summary = "Messages: 1 didn't fail again within 10 minutes."
     event_summary = "Messages: 1 taken and not come back within 10 minutes."
+    summary = f"{event_summary} Whether they were processed is not known. Look in the consumer's log."
     assert list_reports() == [summary]
     path = reverse("redrive", args=[job.pk])
     mail = OutboxMessage.objects.get(payload__kind="redrive.concluded").payload
