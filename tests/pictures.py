@@ -54,6 +54,7 @@ HEALTHY = (
     Picture("production-access", "audrey", "/people/production/"),
     Picture("live-settings", "ops", f"{PAYMENTS}/live/"),
     Picture("dead-letters", "ops", "/dead-letters/", link="orders.delivered.dead"),
+    Picture("redrive", "ops", "/dead-letters/1/?search=UnknownTenantException", link="Redrive"),
     Picture("observations", "ann", "/problems/?source=differences", height=640),
 )
 PICTURES = (*HEALTHY, OUTAGE)
