@@ -8,7 +8,9 @@ from django.utils import timezone
 
 from api.dead_letters.letters import FILTERS
 from api.dead_letters.shapes import Age
-from registry.dead_letters import ledger
+from registry.brokers import BrokerMessage
+from registry.dead_letters import destinations, ledger
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.redrives import jobs, results, returns
 from registry.dead_letters.redrives.route import Route
 from registry.dead_letters.redrives.selector import AGES, Selector
@@ -65,6 +67,20 @@ def test_sources_are_listed_with_last_known_depth(
         "looked_at": None,
         "trouble": "",
     }
+
+
+def test_a_new_destination_shows_before_the_worker_has_reread_the_messages(
+    source: DeadLetterSource, client_for: ClientFactory, ann: Person, cora: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(refreshing, "FEW", 1)
+    headers = (("kafka_dlt-original-topic", "refunds"),)
+    letters.collect(source, *(BrokerMessage(str(number), b"{}", headers) for number in range(3)))
+    client, address = client_for(ann), f"{SOURCES}/{source.pk}/letters"
+    rows = client.get(address).json()["items"]
+    assert [row["origin_conflict"] for row in rows] == ["refunds"] * 3
+    destinations.add(source, topic="refunds", by=cora)
+    assert client.get(f"{SOURCES}/letters/{rows[0]['id']}").json()["origin_conflict"] == ""
+    assert [row["origin_conflict"] for row in client.get(address).json()["items"]] == [""] * 3
 
 
 def test_letters_are_paged_and_filtered(source: DeadLetterSource, client_for: ClientFactory, ann: Person) -> None:

@@ -68,10 +68,12 @@ def test_a_change_writes_no_message(source, lead, change):
 
 def test_the_worker_goes_on_after_it_was_killed(source, lead, monkeypatch):
     sources.change_conventions(source, error_message_header="acme-trouble", by=lead)
-    update_groups, calls = refreshing._update_groups, []
+    update_groups = refreshing._update_groups
+    calls: list[tuple[object, ...]] = []
 
     def die_in_every_second_batch(*arguments):
-        calls.append(update_groups(*arguments))
+        update_groups(*arguments)
+        calls.append(arguments)
         if len(calls) % 2 == 0:
             raise SystemExit
 
@@ -146,21 +148,14 @@ def test_a_program_is_refused_while_too_many_are_stale(source, lead, monkeypatch
         draft(lead)
 
 
-def test_a_program_reads_no_stale_origin(source, lead):
-    set_destination(source, lead)
-    letters = list(source.letters.filter(origin=TOPIC)[:4])
-    refreshing.refresh_for_answer(DeadLetterSource.objects.get(), letters)
-    assert {letter.origin_conflict for letter in letters} == {""}
-
-
 def test_a_change_between_the_steps_of_a_redrive_is_respected(source, lead, monkeypatch):
     set_destination(source, lead)
     job = draft(lead, starts=True)
-    gather_chunk, changes = gathering._gather_chunk, []
+    gather_chunk = gathering._gather_chunk
 
     def change_first(*arguments):
-        if not changes:
-            changes.append(destinations.add(source, topic=TOPIC, topic_kind="body", origin="refunds", by=lead))
+        if not source.destinations.filter(origin="refunds").exists():
+            destinations.add(source, topic=TOPIC, topic_kind="body", origin="refunds", by=lead)
         return gather_chunk(*arguments)
 
     monkeypatch.setattr(gathering, "_gather_chunk", change_first)

@@ -5,6 +5,7 @@ its next try. The judge is what the consumer and the broker really did.
 import json
 import time
 from contextlib import closing
+from typing import Any
 
 import pika
 import pytest
@@ -46,7 +47,8 @@ class Refunds:
             self.channel.basic_publish(exchange, key, json.dumps({"refund": number}), message)
 
     def receive(self):
-        deadline, deliveries = time.monotonic() + 20, []
+        deadline = time.monotonic() + 20
+        deliveries: list[Any] = []
         while len(deliveries) < COUNT:
             assert time.monotonic() < deadline
             if (delivery := self.channel.basic_get(self.queue))[0]:
@@ -154,7 +156,7 @@ def read_pages(browser, source):
     ]
     pages = {}
     for url in urls:
-        page = BeautifulSoup(browser.get(url).content, "lxml").select_one("main")
+        page = BeautifulSoup(browser.get(url).content, "lxml").select("main")[0]
         for raw_header in page.find_all(string=lambda words: '"routing-keys"' in words):
             raw_header.extract()
         for name in page.find_all(string=lambda words: "-death" in words):
