@@ -56,12 +56,12 @@ def sources(request: PageRequest, slug: str) -> HttpResponse:
     by = get_user(request)
     integration = subject.find(slug)
     queryset = DeadLetterSource.objects.filter(integration=integration).select_related("broker__environment")
-    causes = DeadLetterGroup.objects.filter(source__integration=integration, open_letters__gt=0)
+    causes: Any = DeadLetterGroup.objects.filter(source__integration=integration, open_letters__gt=0)
     causes = causes.select_related("source__broker__environment").order_by("-open_letters", "pk")
     causes = causes.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT))
     may_keep = permissions.may_manage_sources(by, integration)
     context = subject.build_head_context(integration, by=by, tab="dead-letters") | {
-        "causes": shorten(causes, MAX_CAUSES, "causes"),
+        "causes": [cause for cause in shorten(causes, MAX_CAUSES, "causes") if cause.opened],
         "sources": build_source_rows(list(queryset)),
         "counted_up_to": MAX_COUNT,
         "proposed": _list_proposals(integration),

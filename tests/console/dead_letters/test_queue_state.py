@@ -215,3 +215,21 @@ def test_messages_sent_to_a_queue_without_a_consumer_neither_wait_nor_vanish(str
     stream.work()
     assert stream.find_silent(rf"\b21 [^.]*{words}") == {}
     assert set(stream.find_silent(r"\b21 (open|waiting|dead letters? in)", PAGES)) == set(PAGES)
+
+
+def test_a_large_count_is_a_minimum_until_the_worker_has_counted_it(stream):
+    stream.fail(3)
+    stream.work()
+    stream.fail(1_124)
+    background.collect_all()
+    assert stream.find_silent(f"at least {waiting(1_001)}") == {}
+
+
+def test_a_redrive_that_awaits_approval_is_named_with_its_messages(stream):
+    Environment.objects.update(second_person="always")
+    stream.fail(12)
+    stream.work()
+    job = stream.redrive()
+    stream.work()
+    assert stream.find_silent(rf"redrive {job.pk} awaits approval and holds 12\b") == {}
+    assert set(stream.find_silent(waiting(12))) == set(PAGES)

@@ -12,15 +12,16 @@ from django.db import connection
 from django.utils import timezone
 
 from registry import tasks
+from registry.dead_letters import ledger
 from registry.inbox import announcing
 from registry.inbox.action_rows import TaskKind
 from registry.inbox.tasks import load_tasks
-from registry.models import DeadLetterSource, Notice, OutboxMessage, Person, Role
+from registry.models import DeadLetter, DeadLetterSource, Notice, OutboxMessage, Person, Role
 from registry.services.accounts import delegations, passwords
 from registry.services.authoring import lifecycle
 from registry.services.review import invitations, reminders
 from registry.services.review.invitations import Position
-from tests import landscape
+from tests import landscape, letters
 from tests.awkward.visitor import parse_page
 from tests.change_sets import steps
 from tests.console.browsing import sign_in
@@ -197,11 +198,11 @@ def test_owners_who_are_on_call_hear_of_an_outage_once(olga, request, cora):
 def test_a_queue_that_fills_again_is_only_new_after_an_hour(minutes, is_mailed_again, olga, request, monkeypatch):
     arrange("dead_letters", request)
     assert "olga" in receive_mails()
-    DeadLetterSource.objects.update(open_since=None)
+    ledger.move_all(DeadLetter.objects.values_list("pk", flat=True), "open", "archived")
     later = timezone.now() + timedelta(minutes=minutes)
     monkeypatch.setattr(timezone, "now", lambda: later)
     receive_mails()
-    DeadLetterSource.objects.update(open_since=later)
+    letters.create_letter(DeadLetterSource.objects.get())
     assert ("olga" in receive_mails()) == is_mailed_again
 
 
