@@ -90,7 +90,7 @@ def compare_collecting(commit: str) -> None:
     print(f"Collecting takes {ratio:.2f} times as long as at {commit}.", flush=True)
 
 
-def fill_source(size: int) -> int:
+def fill_source(source_id: int, size: int) -> int:
     """The page reads neither histories nor old bodies, so only the newest open messages get a body."""
     from django.db import connection, transaction
 
@@ -100,7 +100,7 @@ def fill_source(size: int) -> int:
     from registry.models import DeadLetterSource
     from registry.models.dead_letters.letters import IS_OPEN
 
-    source = DeadLetterSource.objects.get(pk=create_source(0))
+    source = DeadLetterSource.objects.get(pk=source_id)
     with transaction.atomic(), connection.cursor() as cursor:
         cursor.execute("SET LOCAL session_replication_role = replica")
         # Building an index afterwards is much faster than updating it for each row.
@@ -127,7 +127,7 @@ def compare_pages(sizes: list[int]) -> None:
 
     client = Client()
     client.force_login(Person.objects.get(username="ops"))
-    urls = {size: reverse("source", args=[fill_source(size)]) for size in sizes}
+    urls = {size: reverse("source", args=[fill_source(create_source(0), size)]) for size in sizes}
     times: dict[int, list[float]] = {size: [] for size in sizes}
     for _ in range(ROUNDS):
         for size, url in urls.items():

@@ -15,13 +15,13 @@ from server.places import PROJECT
 WARM_UP_ROUNDS = 5
 Visit = Callable[[str], float]
 OPEN_PAGES = """
-import logging, sys, time
+import logging, os, sys, time
 from django.db import connection
 from django.test import Client
 from registry.models import Integration, Person
 logging.disable(logging.INFO)
 client = Client(headers={"Host": "127.0.0.1"})
-client.force_login(Person.objects.get(username="ann"))
+client.force_login(Person.objects.get(username=os.environ.get("VISITOR", "ann")))
 def find_base(state):
     return "/integrations/" + Integration.objects.filter(current__state=state).order_by("slug")[0].slug
 def read_clock():
@@ -31,14 +31,15 @@ def measure(url, depth):
     # Python allocates its stack in chunks. Calls that cross a chunk's end are slow, and middleware moves that end.
     if depth:
         return measure(url, depth - 1)
+    headers = {"HX-Request": "true"} if url.startswith("part:") else {}
     started = read_clock()
-    assert client.get(url).status_code == 200, url
+    assert client.get(url.removeprefix("part:"), headers=headers).status_code == 200, url
     return read_clock() - started
 bases = {"draft": find_base("draft"), "review": find_base("in_review")}
 for turn, url in enumerate(sys.stdin):
     print(measure(url.strip().format(**bases), turn * 53 % 139), flush=True)
 """
-"""The script of a visitor that opens each path as Ann."""
+"""The script of a visitor that opens each path as Ann, or as `VISITOR`. `part:` before a path asks as a script does."""
 
 
 @contextmanager

@@ -56,8 +56,10 @@ def letter(request: PageRequest, letter: int) -> HttpResponse:
 
 
 def get_readable_letter(key: int, by: Person) -> DeadLetter:
-    related = ("source__integration__in_force", "source__broker__environment", "assignee", "group")
-    return get_object_or_404(permissions.select_readable_letters(by).select_related(*related), pk=key)
+    letters = permissions.select_readable_letters(by).select_related(
+        "source__integration", "source__broker__environment"
+    )
+    return get_object_or_404(letters, pk=key)
 
 
 def render_page(

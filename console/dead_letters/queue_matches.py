@@ -1,6 +1,6 @@
 """The messages that match the filters of a queue's page. Each statement reads a bounded number of them."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from django.db.models import QuerySet
@@ -53,7 +53,8 @@ class Matches:
         return not self.problems and (self.search is None or self.search.state == LetterSearch.State.DONE)
 
 
-def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: str) -> Matches:
+def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: str | None) -> Matches:
+    """Without a `cursor`, the matches are only counted."""
     try:
         selector = filters.build_selector(source, by)
         search = selector.find_search(source)
@@ -62,11 +63,14 @@ def load(source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: s
         with limit_duration(MAX_MS, TOO_SLOW):
             columns = [part.values_list("pk", "group", "state")[: max_count + 1] for part in parts]
             counted = list(map(Match._make, _unite(columns)[: max_count + 1]))
-            return Matches(
+            matches = Matches(
+                page=Page([]), counted=counted[:max_count], is_count_cut=len(counted) > max_count, search=search
+            )
+            if cursor is None:
+                return matches
+            return replace(
+                matches,
                 page=_load_page(parts, cursor),
-                counted=counted[:max_count],
-                is_count_cut=len(counted) > max_count,
-                search=search,
                 notes=search_notes.build(source, selector, search, statuses.build_condition(filters.state)),
                 unindexed_count=selector.count_unindexed(source),
             )

@@ -162,7 +162,7 @@ def _load_all_causes(
     """The other causes stay in sight while one is chosen."""
     if filters.group_id is None:
         return matches
-    return queue_matches.load(source, filters.change(group=""), get_user(request), "")
+    return queue_matches.load(source, filters.change(group=""), get_user(request), None)
 
 
 def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[str, Any]:
