@@ -36,9 +36,13 @@ class Row:
         return shorten_id(self.title)
 
     @property
+    def failure_words(self) -> str:
+        return statuses.count_failures(self.letter)
+
+    @property
     def state_words(self) -> str:
-        """Empty for the usual row: a message that waits after its first failure."""
-        status, note = statuses.describe(self.letter)
+        """Empty for the usual row: a message that waits."""
+        status, note = statuses.describe_state(self.letter)
         if status == "open":
             return note
         return ", ".join(filter(None, [statuses.LABELS.get(status, "").lower(), note]))

@@ -41,16 +41,22 @@ STATUSES: Mapping[str, tuple[str, str]] = {
 
 
 def describe(letter: DeadLetter) -> tuple[str, str]:
-    status, note = _describe_state(letter)
-    notes = [note]
+    status, note = describe_state(letter)
+    notes = [count_failures(letter), note]
     if letter.twin_id and status != "duplicate":
         notes.append("possible duplicate")
-    elif letter.redrive_count and status in ("open", "uncertain", "retrying", "set_aside"):
-        notes.insert(0, "failed twice" if letter.redrive_count == 1 else f"failed {letter.redrive_count + 1} times")
     return status, ", ".join(filter(None, notes))
 
 
-def _describe_state(letter: DeadLetter) -> tuple[str, str]:
+def count_failures(letter: DeadLetter) -> str:
+    """Return how often a message has failed, if it isn't closed and that is more than once."""
+    status, _ = describe_state(letter)
+    if letter.twin_id or not letter.redrive_count or status not in ("open", "uncertain", "retrying", "set_aside"):
+        return ""
+    return "failed twice" if letter.redrive_count == 1 else f"failed {letter.redrive_count + 1} times"
+
+
+def describe_state(letter: DeadLetter) -> tuple[str, str]:
     if letter.state == State.PARKED and letter.twin_id:
         return "duplicate", ""
     if letter.state == State.PARKED and letter.is_undecided:

@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
-from datetime import timedelta
 
 from django.db.models import QuerySet
 from django.utils import timezone
@@ -22,6 +21,7 @@ from registry.brokers.description import FailureRecord
 from registry.brokers.receipts import RouteTrace
 from registry.brokers.redis_streams_description import BODY, moves_body
 from registry.dead_letters import edits
+from registry.dead_letters.advice import STILL_FAILING
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.own_places import QueueFinder
@@ -44,7 +44,6 @@ MAX_RETRY_SECONDS = 86_400
 """Caps the time in wait queues, which is computed from a count of tries that anyone can write into a header."""
 MAX_EXAMINED = 50
 """How many of the newest messages are checked in advance. The others are checked when they are sent."""
-RECENT = timedelta(minutes=5)
 MISSING_ID = (
     "At least one message failed because it has no ID, so consumers can't recognize its duplicates. A redrive adds"
     " none. Have the producer send the event once more, with an ID."
@@ -90,7 +89,7 @@ class RoundTrip:
     def is_still_failing(self) -> bool:
         """Whether the newest message is so new that its cause may not be fixed."""
         newest = self.example
-        return bool(newest and newest.is_failure_time_known and timezone.now() - newest.died_at < RECENT)
+        return bool(newest and newest.is_failure_time_known and timezone.now() - newest.died_at < STILL_FAILING)
 
 
 def describe_doubt(source: DeadLetterSource, trace: RouteTrace) -> str:

@@ -90,7 +90,7 @@ def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mall
     second = queue.fail(entry | {"payload": ""})
     [row] = select(queue.open(state="all"), ".queue-rows tbody tr")
     assert f"Note: Ask finance. Assigned: {queue.person.name}." in " ".join(row.get_text().split())
-    assert "1 message failed twice" in text(queue.open())
+    assert "Failed twice." in row.get_text()
     assert retention.expire(queue.source, timezone.now() + timedelta(days=99), 10) == 0
     page = open_letter(queue, second)
     assert "Ask finance" in text(page) and "Redrive as it first failed" in text(page)
