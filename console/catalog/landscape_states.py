@@ -7,7 +7,7 @@ from console.catalog.dependencies import Dependency, list_dependencies
 from console.catalog.states import NOT_MEASURED, PLANNED, State, States
 from registry.formats.exporters.landscape import Graph, Link, MapNode
 
-NO_DESIGN = State("unknown", "No design")
+NO_DESIGN = State("unknown", "Without a design")
 
 
 class MapStates:

@@ -34,8 +34,9 @@ class Cause:
 def build_causes(source: DeadLetterSource, matches: list[Match], filters: LetterFilters) -> list[Cause]:
     counts = Counter(match.group_id for match in matches)
     group_ids = shorten([group_id for group_id, _ in counts.most_common()], MAX_CAUSES, "causes")
-    if filters.group_id in counts and filters.group_id not in group_ids:
-        group_ids.append(filters.group_id)
+    chosen_id = filters.group_id
+    if chosen_id and chosen_id in counts and chosen_id not in group_ids:
+        group_ids.append(chosen_id)
     newest_ids = {match.group_id: match.pk for match in reversed(matches)}
     letter_ids = [newest_ids[group_id] for group_id in group_ids]
     newest_letters = DeadLetter.objects.select_related("group").in_bulk(letter_ids)
@@ -47,7 +48,7 @@ def build_causes(source: DeadLetterSource, matches: list[Match], filters: Letter
         newest = newest_letters.get(newest_ids[group_id])
         if newest is None:
             continue
-        is_chosen = group_id == filters.group_id
+        is_chosen = group_id == chosen_id
         causes.append(
             Cause(
                 group=newest.group,

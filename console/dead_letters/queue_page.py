@@ -169,7 +169,7 @@ def _describe_matches(request: PageRequest, source: DeadLetterSource) -> dict[st
     filters, matches = _load_matches(request, source)
     letters = matches.page.rows
     group = source.groups.filter(pk=filters.group_id).first() if filters.group_id else None
-    context = {
+    context: dict[str, Any] = {
         "filters": filters,
         "group": group,
         "chips": list(filters.chips(group, without=(*MENU_FILTERS, "group") if letters else MENU_FILTERS)),

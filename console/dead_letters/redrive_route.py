@@ -25,7 +25,7 @@ def plan_route(source: DeadLetterSource, plan: Plan, trip: RoundTrip | None) -> 
     if trip and len(trip.consumers) == 1 and not plan.audience.is_queue:
         [name] = trip.consumers
         if name and not plan.audience.unreached and not plan.audience.has_no_reader:
-            consumer = Stop(name, "failed there" if trip.examined == plan.sending else "the newest failed there")
+            consumer = Stop(name, "where they failed" if trip.examined == plan.sending else "where the newest failed")
     if plan.audience.others:
         consumer = Stop("Its consumers", "see below")
     return [

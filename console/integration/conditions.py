@@ -29,6 +29,11 @@ class Conditions:
     def met_count(self) -> int:
         return sum(promise.state == State.HOLDS for _, promise in self.rows)
 
+    @property
+    def unset_count(self) -> int:
+        """These rows come last, so they may be out of sight."""
+        return sum(promise.state == State.NOT_SET_UP for _, promise in self.rows)
+
 
 def describe(promises: list[Promise], situation: Situation, environment: Environment) -> Conditions:
     problems = [problem for problem in situation.problems if problem.environment_id in (None, environment.pk)]

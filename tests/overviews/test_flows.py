@@ -31,7 +31,7 @@ def company(ada, ann, zoe):
 
 
 def answer(person, slug="hub"):
-    return text(sign_in(person).get(f"/systems/{slug}/")).partition("Who needs it ")[2]
+    return text(sign_in(person).get(f"/systems/{slug}/")).partition("Dependencies ")[2]
 
 
 @pytest.mark.long("sweeps")

@@ -43,7 +43,7 @@ def describe_unsent_calls(caller: Caller) -> str:
     """Tell the failures that never reached the provider from the others. Empty if there are none."""
     reading, reasons = caller.reading, []
     if reading.rejected:
-        reasons.append(f"{reading.rejected:,} blocked")
+        reasons.append(f"{reading.rejected:,} blocked by the caller")
     # Without the latest calls, `describe_failures` says it.
     if reading.credential_failures and caller.latest.sentence:
         reasons.append(f"{reading.credential_failures:,} for lack of credentials")

@@ -33,7 +33,7 @@ def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey,
     assert "Only billing reads it" in text(dialog)
     assert [(stop.name, stop.note) for stop in dialog.context["routes"][RETRY]][::2] == [
         (source.place, "2 messages"),
-        ("billing", "failed there"),
+        ("billing", "where they failed"),
     ]
     assert "Only the consumer that failed gets them" in text(dialog)
     send(lead, dialog)

@@ -71,6 +71,6 @@ def test_the_dialog_has_one_button_with_the_count_and_marks_a_cause_that_still_o
     assert [" ".join(button.get_text().split()) for button in select(dialog, "#retry .is-main")] == [
         "Redrive 3 messages"
     ]
-    assert "Still failing" in text(dialog)
+    assert "still fail" in text(dialog)
     monkeypatch.setattr("registry.dead_letters.redrives.round_trip.STILL_FAILING", timedelta(0))
-    assert "Still failing" not in text(queue.open_dialog())
+    assert "still fail" not in text(queue.open_dialog())

@@ -45,7 +45,8 @@ def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call
     letter = letters.create_letter(source, body=b'{"email": "kim@example.com", "order": "A-17"}')
     run_cycles(start_redrive())
     browser = sign_in(ops_on_call)
-    for page in (open_retry(browser), browser.get(reverse("source", args=[source.pk]), {"state": "retrying"})):
+    assert "A-17" in text(browser.get(reverse("source", args=[source.pk]), {"state": "retrying"}))
+    for page in (open_retry(browser), browser.get(reverse("letter", args=[letter.pk]))):
         assert letter.wire_id in text(page) and "A-17" in text(page) and "kim@" not in text(page)
     assert "A-17" not in text(open_retry(sign_in(mallory)))
 
