@@ -16,10 +16,15 @@ WAITS_SINCE = Sql(_WAITS_SINCE, "mode", "oldest_at", "open_since", output_field=
 """An annotation of sources: when the oldest waiting message failed, as of the last count."""
 
 
+def _limit(ordered_rows: str) -> str:
+    # With a limit that it knows, PostgreSQL expects a queue of average size, and may read and sort all of a large one.
+    # With the inner limit it reads the index in order. The outer one keeps the estimate of the cost low.
+    return f"(SELECT * FROM ({ordered_rows} LIMIT (SELECT {MAX_COUNT + 1})) head LIMIT {MAX_COUNT + 1})"  # noqa: S608
+
+
 def _select_oldest(condition: str) -> str:
-    # The order makes PostgreSQL read an index, also where one queue has most of the table.
-    return f"""(SELECT id FROM registry_deadletter WHERE source_id = source.id AND {condition}
-        ORDER BY died_at, id LIMIT {MAX_COUNT + 1}) letter"""  # noqa: S608
+    letters = f"SELECT id FROM registry_deadletter WHERE source_id = source.id AND {condition}"  # noqa: S608
+    return f"{_limit(letters + ' ORDER BY died_at, id')} letter"
 
 
 def _count(condition: str) -> str:
@@ -32,10 +37,10 @@ _NOT_TAKEN = f"""(
         WHERE item.letter_id = letter.id AND item.state = 'sent' AND NOT item.is_reopened AND item.read_at IS NULL
             AND item.broker_note <> '' AND item.settled_at < source.looked_at - interval '2 minutes' OFFSET 0)))
     FROM {_select_oldest("state = 'published'")})"""  # noqa: S608
+_HELD = _limit("SELECT FROM registry_redriveitem WHERE job_id = job.id AND state = 'waiting' ORDER BY position")
 _STUCK_REDRIVES = f"""ARRAY(
-    SELECT jsonb_build_object('id', job.id, 'state', job.state, 'question', job.question, 'held', (
-        SELECT count(*) FROM (SELECT FROM registry_redriveitem WHERE job_id = job.id AND state = 'waiting'
-            ORDER BY position LIMIT {MAX_COUNT + 1}) item))
+    SELECT jsonb_build_object('id', job.id, 'state', job.state, 'question', job.question,
+        'held', (SELECT count(*) FROM {_HELD} item))
     FROM registry_redrivejob job WHERE job.source_id = source.id AND {IS_STUCK}
     ORDER BY job.id LIMIT {MAX_REDRIVES})"""  # noqa: S608
 _UNENDED_REDRIVES = """(SELECT count(*) FROM registry_redrivejob
