@@ -114,7 +114,8 @@ def _lock_attempts(source: DeadLetterSource, attempt_ids: Collection[int]) -> di
     # Lock in the same order as the code that records results and reports.
     returns.lock_redrives(attempts.values_list("letter", flat=True))
     sha256 = Coalesce("item__edit__sha256", "letter__payload__sha256")
-    return attempts.annotate(sent_sha256=sha256).select_for_update(of=("self",)).order_by("pk").in_bulk()
+    locked_attempts = attempts.annotate(sent_sha256=sha256).select_for_update(of=("self",)).order_by("pk")
+    return {attempt.pk: attempt for attempt in locked_attempts}
 
 
 def _is_what_was_sent(source: DeadLetterSource, message: BrokerMessage, attempt: RedriveAttempt) -> bool:

@@ -65,7 +65,7 @@ def test_sources_are_sorted_by_oldest_message(source: DeadLetterSource, by_ann: 
     }
     for place, (broker_hours, collected_hours) in ages.items():
         oldest_at, open_since = (hours and now - timedelta(hours=hours) for hours in (broker_hours, collected_hours))
-        times = {"oldest_at": oldest_at, "open_since": open_since, "looked_at": now}
+        times: dict[str, Any] = {"oldest_at": oldest_at, "open_since": open_since, "looked_at": now}
         depth = 0 if place == "empty" else 1_204
         letters.create_source(letters.get_integration(source), source.broker, place=place, depth=depth, **times)
     letters.create_letter(source)

@@ -84,7 +84,7 @@ class Stream:
             "inbox": (reverse("home"), "main"),
             "overview": (reverse("integration", args=[slug]), ".figures > :has(#figure-letters)"),
         }[name]
-        part = BeautifulSoup(self.browser.get(url).content, "lxml").select_one(selector)
+        part = BeautifulSoup(self.browser.get(url).content, "lxml").select(selector)[0]
         for axis in part.select(".chart .axis"):
             axis.decompose()
         return part
@@ -150,7 +150,7 @@ def test_each_place_has_the_number_of_failed_messages(stream, count):
 def test_a_decision_changes_each_count_at_once(stream):
     stream.fail(5)
     stream.work()
-    assert ledger.move(DeadLetter.objects.first(), DeadLetter.State.DISCARDED, by=stream.person, reason="A test")
+    assert ledger.move(DeadLetter.objects.earliest("pk"), DeadLetter.State.DISCARDED, by=stream.person, reason="A test")
     assert stream.find_silent(waiting(4)) == {}
 
 
