@@ -6,6 +6,7 @@ import re
 from django.utils.html import conditional_escape, escape, format_html
 from django.utils.safestring import SafeString
 
+from registry.design.diff.wording import list_links
 from registry.document.comparing import marking
 from registry.document.document_view import DocumentView
 from registry.document.nodes import NEW_ROW, Node
@@ -95,16 +96,24 @@ def draw_field_attributes(view: DocumentView, node: Node) -> SafeString:
 
 
 def _draw_change(drawing: Drawing, node: Node) -> SafeString:
-    """A note's source shows where its links lead, and the note itself how it reads."""
     marks = marking.mark_change(node, drawing.view)
     if node.stored is None or node.change == "removed":
         return marks
     if node.spec.language == "markdown":
-        fold = '{}<details class="fold"><summary>As it reads</summary>{}</details>'
-        return format_html(fold, marks, _draw_content(drawing, node))
+        return _draw_changed_note(drawing, node, marks)
     if drawing.node.block.takes_files and (url := _find_link(drawing, node)):
         return format_html('{} <a href="{}">Open the file</a>', marks, url)
     return marks
+
+
+def _draw_changed_note(drawing: Drawing, node: Node, marks: SafeString) -> SafeString:
+    """Show a note as it reads. Its source stays in sight where only that shows what changed, or where links lead."""
+    earlier_text, _ = marking.format_sides(node, drawing.view)
+    note = _draw_content(drawing, node)
+    if earlier_text or any(list_links(node.stored)):
+        title = "What changed" if earlier_text else "Its source"
+        return format_html('{}<details class="fold" open><summary>{}</summary>{}</details>', note, title, marks)
+    return format_html('<ins>{}</ins><details class="fold"><summary>Its source</summary>{}</details>', note, marks)
 
 
 def _draw_content(drawing: Drawing, node: Node) -> SafeString:
