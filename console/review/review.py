@@ -1,7 +1,7 @@
 """The page of a review."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial, wraps
 from http import HTTPStatus
 from typing import Any
@@ -41,7 +41,7 @@ from registry.services import coverage, real_calls
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.review import reviews, viewed
-from registry.services.signers import Signers, get_signed_ids, list_signers
+from registry.services.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
 from registry.services.traffic import load_kept_traffic, load_traffic
 from registry.support.errors import DomainError, Invalid
 
@@ -64,15 +64,21 @@ class RoleStatus:
     """What the user confirms by signing."""
     roles_left_empty: tuple[Role, ...] = ()
     """The roles for which too few people are left if this user signs here."""
+    absences: tuple[Absence, ...] = ()
+    """Of the people who can still sign for the role."""
 
     @property
     def role(self) -> Role:
         return self.offer.role
 
     @property
+    def awaited_people(self) -> list[Person]:
+        """Those who can still sign for the role."""
+        return [person for person in self.signers.people if person.pk not in self.signer_ids]
+
+    @property
     def waits_for(self) -> str:
-        """The names of the people who can still sign for the role."""
-        return join_words((person.name for person in self.signers.people if person.pk not in self.signer_ids), "or")
+        return join_words((person.name for person in self.awaited_people), "or")
 
     @property
     def missing(self) -> int:
@@ -309,7 +315,15 @@ def _build_seats(
                 tuple(remaining.find_roles_left_empty(by, role_signers.role)),
             )
         )
-    return seats
+    if not selected_round.is_open or by.is_restricted:
+        return seats
+    return _add_absences(seats, selected_round)
+
+
+def _add_absences(seats: list[RoleStatus], open_review: Review) -> list[RoleStatus]:
+    awaited = {seat.role: seat.awaited_people for seat in seats if seat.missing}
+    absences = find_absences(open_review, awaited)
+    return [replace(seat, absences=tuple(absences.get(seat.role, ()))) for seat in seats]
 
 
 def _list_changed_sections(selected_round: Review, sign_offs: list[SignOff]) -> tuple[str, ...]:

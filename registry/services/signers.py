@@ -1,7 +1,7 @@
 """Determines who can sign each role of a review, before and during the review."""
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -62,6 +62,13 @@ class Signers:
     @property
     def names(self) -> str:
         return ", ".join(person.name for person in self.people)
+
+
+@dataclass(frozen=True, slots=True)
+class Absence:
+    delegation: Delegation
+    has_delegate: bool
+    """Whether the delegate can sign this role of this review."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,6 +176,21 @@ def list_deputies(review: Review, people: Iterable[Person]) -> dict[Person, Role
         if offers and scoping.is_visible(review.integration, delegation.delegate):
             roles[delegation.delegate] = offers[0].role
     return roles
+
+
+def find_absences(review: Review, awaited: Mapping[Role, list[Person]]) -> dict[Role, list[Absence]]:
+    """Return who of these people is away, for each role."""
+    people = {person for role_people in awaited.values() for person in role_people}
+    delegations = Delegation.objects.in_force(timezone.now()).filter(holder__in=people)
+    absences: dict[Role, list[Absence]] = {}
+    for delegation in delegations.select_related("holder", "delegate"):
+        offers = permissions.list_role_offers(delegation.delegate, review)
+        open_roles = {offer.role for offer in offers if offer.allowed}
+        is_visible = scoping.is_visible(review.integration, delegation.delegate)
+        for role, role_people in awaited.items():
+            if delegation.holder in role_people:
+                absences.setdefault(role, []).append(Absence(delegation, is_visible and role in open_roles))
+    return absences
 
 
 def _build_team_signers(role: Role, members: list[Membership]) -> Signers:
