@@ -143,4 +143,6 @@ def redirect_to_live(integration: Integration, environment: Environment) -> Http
 def _build_tabs(integration: Integration, page: str) -> list[TabLink]:
     base_url = reverse("integration", args=[integration.slug])
     *tabs, dead_letters = (TabLink(label, base_url + path, page in pages) for label, (path, pages) in TABS.items())
+    if integration.current and integration.current.state == Revision.State.IN_REVIEW:
+        tabs[-1] = tabs[-1]._replace(label="Review", url=f"{base_url}review/")
     return [*tabs, dead_letters] if vars(integration)["has_sources"] or dead_letters.is_current else tabs

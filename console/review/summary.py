@@ -12,6 +12,7 @@ from console.review.earlier_rounds import EarlierRound
 from registry.design.diff import Verdict
 from registry.document.comparing import change_list
 from registry.document.document_view import DocumentView
+from registry.document.pictures import message_picture, policy_picture
 from registry.document.reading.assembling import draw_document
 from registry.models import Review, Version, Visit
 from registry.services.authoring import taking_up
@@ -49,6 +50,10 @@ def build_context(
         **document,
         "change_count": sum(not change.since for change in document["listed_changes"]),
         "connections": opening.list_connections(view) if view.before is None else [],
+        "attempt_pictures": [
+            *policy_picture.draw_changes(view.before, view.record),
+            *message_picture.draw_changes(view.before, view.record),
+        ],
         "own_consequences": base_view.consequences if review.is_open else [],
         "findings": shown_findings.group_findings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),

@@ -101,8 +101,8 @@ def test_five_people_review_a_change_through_to_release(
 
     late.get_by_role("button", name=re.compile("^Sign")).click()
     expect(late.get_by_role("heading", name="Nothing was signed")).to_be_visible()
-    expect(late.locator(".change-list li", has_text="Latency p99")).to_contain_text("850")
-    expect(late.locator(".change-list li", has_text="Notes")).to_be_visible()
+    expect(late.locator(".listed-change", has_text="Latency p99")).to_contain_text("850")
+    expect(late.locator(".listed-change", has_text="Notes")).to_be_visible()
     picture(late, "five-people-3-stale")
     assert violations(late) == []
     late.get_by_role("link", name="Open the review").click()

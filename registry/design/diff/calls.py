@@ -251,7 +251,7 @@ def _qualify(measure: Measure, policy: Policy) -> str:
     """Say whose calls a limit counts."""
     part, _, field = measure.at.partition(".")
     if part == "rate_limit" and not field:
-        return "if a proxy retries, since the SDKs count retries in the limit"
+        return "if a proxy retries"
     if field not in LIMITS_BY_ACTION.values():
         return ""
     if policy.rate_limit.shared_by_instances:

@@ -16,7 +16,7 @@ NOT_STATED = "not stated"
 _LABELS = {
     "calls to the provider at worst": "maximum attempts per call",
     "the first attempt fails after at most": "without an answer, the first attempt fails after at most",
-    "calls per minute at worst": "worst-case requests per minute (rate limit × attempts)",
+    "calls per minute at worst": "requests per minute at worst",
     "calls open at once in an instance": "concurrent calls per instance",
     "trial calls before it closes": "trial calls before the breaker closes",
     "beyond the limit per minute": "action at the limit per minute",

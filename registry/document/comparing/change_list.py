@@ -5,7 +5,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from registry.design.compatibility import Effect, to_key
@@ -42,6 +41,10 @@ class ListedChange:
     anchor: str = ""
     """Empty for what has no place in the record, such as a change inside an API description."""
     difference: SafeString = field(default_factory=SafeString)
+    sides: tuple[str, str] | None = None
+    """Before and after, if `difference` is only these two values."""
+    ratio: str = ""
+    """By how much the value gets worse, such as "+50 %"."""
     followers: tuple["ListedChange", ...] = ()
     """The changes that only follow from this one, such as the references to a renamed topic."""
     effects: tuple[Effect, ...] = ()
@@ -124,9 +127,11 @@ def _sort(changes: list[ListedChange]) -> list[ListedChange]:
 
 
 def _build_change(node: Node, view: DocumentView) -> ListedChange:
-    return ListedChange(
-        _classify(node, view), name_place(node, view), _find_anchor(node), describe_difference(node, view)
-    )
+    difference = describe_difference(node, view)
+    sides = marking.format_sides(node, view) if node.is_value else ("", "")
+    is_replaced = all(sides) and difference == marking.mark_texts(*sides)
+    place = name_place(node, view)
+    return ListedChange(_classify(node, view), place, _find_anchor(node), difference, sides if is_replaced else None)
 
 
 def _build_rated(node: Node, followers: list[Node], view: DocumentView, causes: change_effects.Causes) -> ListedChange:
@@ -136,8 +141,7 @@ def _build_rated(node: Node, followers: list[Node], view: DocumentView, causes: 
     losses = []
     for consequence in consequences:
         if _shows_values(node, consequence, view):
-            ratio = f" ({consequence.ratio})" if consequence.ratio else ""
-            change = replace(change, difference=format_html("{}{}", change.difference, ratio))
+            change = replace(change, ratio=consequence.ratio)
             losses.append(consequence.note)
         elif node.is_value or node.change != "removed" or not effects:
             losses.append(_describe_loss(consequence, node.contract.stored.name if node.contract else ""))

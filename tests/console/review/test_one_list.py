@@ -48,7 +48,7 @@ def compare(before, after):
 
 
 def read_rows(page):
-    return [read_text(row) for row in page.select(".change-list > li")]
+    return [read_text(row) for row in page.select(".listed-change")]
 
 
 def draw_rows(before, after):
@@ -62,10 +62,13 @@ def test_each_change_is_said_once_with_its_verdict_and_effect():
     after["consistency"]["max_lag_seconds"] = 600
     after["ordering"][0]["guarantee"] = "none"
     assert draw_rows(CALLS, after) == [
-        "Breaking Guarantee of ordering kitchen: Strict None Consumers can miss or misread messages and files.",
-        "Worse Consistency model, Max lag: 5 s 10 min (× 120)",
-        "Wording Overview, Purpose: Feed people.",
+        "Guarantee of ordering kitchen Strict None Consumers can miss or misread messages and files.",
+        "Consistency model, Max lag 5 s 10 min × 120",
+        "Overview, Purpose Feed people.",
     ]
+    page = parse(render_to_string("console/document/change_list.html", {"listed_changes": compare(CALLS, after)}))
+    assert [read_text(row.th) for row in page.select(".change-kind")] == ["Breaking", "Worse", "Wording"]
+    assert [read_text(cell) for cell in page.select(".change-side")] == ["Strict", "None", "5 s", "10 min"]
 
 
 def test_a_computed_effect_stands_with_its_cause_and_not_with_its_neighbor():
@@ -81,7 +84,7 @@ def test_a_computed_effect_stands_with_its_cause_and_not_with_its_neighbor():
 
 def test_an_effect_without_a_single_cause_gets_a_row_of_its_own():
     after = copy.deepcopy(CALLS) | {"monitoring": {}}
-    assert draw_rows(CALLS, after)[0] == "Worse Alerts No longer raised on lag, age"
+    assert draw_rows(CALLS, after)[0] == "Alerts No longer raised on lag, age"
 
 
 def test_new_settings_of_an_environment_name_their_values():
@@ -140,7 +143,7 @@ def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(a
     page = parse(sign_in(cora).get(REVIEW, {"since": "1"}).content)
     newer, older = read_rows(page)
     assert "Moving house" in newer
-    assert older.startswith("Breaking since 1.0")
+    assert read_text(page.select(".change-kind")[1]) == "Breaking since 1.0"
     assert "/elsewhere" in older
     assert read_text(page.find(id="changes")).startswith("1 change since round 1")
 

@@ -466,8 +466,8 @@ def test_a_break_in_a_description_and_its_copy_in_the_record_are_one_change(judg
     judge_sync(describe(), describe(optional, optional | {"name": "X-Tenant", "required": True}))
     submit(Revision.objects.latest("number"), ann)
     client.force_login(zoe)
-    rows = [row.get_text() for row in parse(client.get(f"{PAGES}/review/").content).select(".change-list > li")]
-    assert [("Breaking" in row, "X-Tenant" in row, "X-Trace" in row) for row in rows] == [
+    rows = [str(row) for row in parse(client.get(f"{PAGES}/review/").content).select(".listed-change")]
+    assert [('data-rating="breaking"' in row, "X-Tenant" in row, "X-Trace" in row) for row in rows] == [
         (True, True, False),
         (False, False, True),
     ]
