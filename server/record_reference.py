@@ -19,25 +19,27 @@ TYPE_NAMES = {"string": "text", "integer": "whole number", "boolean": "`true` or
 def build_page() -> str:
     schema = DesignRecord.model_json_schema()
     parts = {"DesignRecord": schema} | dict(sorted(schema["$defs"].items()))
-    wording = dict(_list_wording(DesignRecord))
-    lines = [line for name, part in parts.items() for line in _describe_part(name, part, wording[name])]
+    part_types = {part.__name__: part for part in _iter_part_types(DesignRecord)}
+    lines = [line for name, part in parts.items() for line in _describe_part(name, part, part_types[name])]
     return INTRODUCTION + "\n".join(lines) + "\n"
 
 
-def _list_wording(part: type[Part]) -> Iterator[tuple[str, tuple[str, ...]]]:
-    yield part.__name__, list_fields_with(Trait.WORDING, part)
+def _iter_part_types(part: type[Part]) -> Iterator[type[Part]]:
+    yield part
     for info in part.model_fields.values():
         if inner := documents.get_part_type(info.annotation):
-            yield from _list_wording(inner)
+            yield from _iter_part_types(inner)
 
 
-def _describe_part(name: str, part: dict[str, Any], wording: tuple[str, ...]) -> Iterator[str]:
+def _describe_part(name: str, part: dict[str, Any], part_type: type[Part]) -> Iterator[str]:
     yield f"\n## {name}\n{_flatten(part.get('description', ''))}\n"
     yield "| field | value | meaning |\n|---|---|---|"
     for field, schema in part["properties"].items():
         meaning = _flatten(schema.get("description", ""))
-        if field in wording:
+        if field in list_fields_with(Trait.WORDING, part_type):
             meaning += " It counts as wording."
+        if field in list_fields_with(Trait.DESCRIPTIVE, part_type):
+            meaning += " It is a descriptive field."
         yield f"| `{field}` | {_describe_value(schema)} | {meaning} |"
 
 

@@ -176,7 +176,8 @@ def _render_submit_page(
         typed["change_note"] = draft.change_note or ("" if base else "The first version.")
     verdict = verdicts.judge_draft(base, draft)
     author = get_user(request)
-    requirement = requirements.decide_requirement(base, draft, author, submission=Submission.WITH_SAME_MEANING)
+    decision = requirements.decide(base, draft, author, submission=Submission.WITH_SAME_MEANING)
+    requirement = decision.requirement
     may_claim = requirement.get("claims_same_meaning")
     if may_claim:
         requirement = requirements.decide_requirement(base, draft, author, submission=Submission.IN_CONSOLE)
@@ -201,6 +202,7 @@ def _render_submit_page(
         "change_note": typed["change_note"],
         "keeps_defaults": typed["keeps_defaults"],
         "may_claim": may_claim,
+        "full_reason": decision.full_reason,
         # The claim is about the words that the author saw.
         "same_meaning": typed["same_meaning"] and typed["etag"] == draft.etag,
         "note_problem": by_path.get("change_note"),

@@ -4,10 +4,11 @@ import re
 from typing import Any, get_args
 
 from django import forms
+from django.db.models import TextChoices
 
 from console.accounts.sign_in_forms import NewPasswordForm
 from registry.design.record.overview import Criticality
-from registry.models import ReviewMode
+from registry.models import Organisation, ReviewMode
 from registry.services.set_up.organisation import MAX_REVIEW_MONTHS
 
 MODE_DESCRIPTIONS = {
@@ -28,13 +29,29 @@ class ReviewModeForm(forms.Form):
         return list(MODE_DESCRIPTIONS.items())
 
 
-class RulesForm(forms.Form):
-    """How much a change of wording, a first record and a new value of an enum need."""
+class ShortReview(TextChoices):
+    """Which changes take the short review. The organisation stores the choice as two flags."""
 
-    has_wording_rule = forms.BooleanField(
-        required=False,
-        label="A change of wording needs only the author and one approver",
-        help_text="Text that nothing else depends on, such as the purpose.",
+    NEVER = "never", "Never"
+    WORDING = "wording", "For wording, such as the purpose"
+    DESCRIPTIVE = "descriptive", "For wording and descriptive fields, such as a contact"
+
+    @classmethod
+    def of(cls, organisation: Organisation) -> "ShortReview":
+        if organisation.has_descriptive_rule:
+            return cls.DESCRIPTIVE
+        return cls.WORDING if organisation.has_wording_rule else cls.NEVER
+
+    @property
+    def flags(self) -> dict[str, bool]:
+        return {"has_wording_rule": self != ShortReview.NEVER, "has_descriptive_rule": self == ShortReview.DESCRIPTIVE}
+
+
+class RulesForm(forms.Form):
+    """How much a small change, a first record and a new value of an enum need."""
+
+    short_review = forms.ChoiceField(
+        choices=ShortReview.choices, widget=forms.RadioSelect, label="Short review, by the author and one approver"
     )
     requires_completeness = forms.BooleanField(
         required=False,

@@ -17,7 +17,7 @@ from console.forms import edit_pages, form_pages, older_tabs
 from console.forms.action_forms import ActionForm, TextField
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
-from console.set_up.forms import MODE_DESCRIPTIONS, ReviewModeForm, ReviewPeriodsForm, RulesForm
+from console.set_up.forms import MODE_DESCRIPTIONS, ReviewModeForm, ReviewPeriodsForm, RulesForm, ShortReview
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
@@ -53,7 +53,10 @@ def reviews_and_checks(request: PageRequest) -> HttpResponse:
 
 
 def _summarize_rules(current: Organisation) -> str:
-    sentences = [f"{field.label}." for name, field in RulesForm.base_fields.items() if getattr(current, name)]
+    sentences = [f"Short review: {ShortReview.of(current).label.lower()}."]
+    for name, field in RulesForm.base_fields.items():
+        if isinstance(field, forms.BooleanField) and getattr(current, name):
+            sentences.append(f"{field.label}.")
     if not current.requires_completeness:
         sentences.append("Blanks are only a checklist.")
     return " ".join(sentences)
@@ -77,7 +80,9 @@ def set_mode(request: PageRequest) -> HttpResponse:
 @require_POST
 def set_rules(request: PageRequest) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
-        organisation.set_rules(**cleaned, by=get_user(request))
+        switches = dict(cleaned)
+        short_review = ShortReview(switches.pop("short_review"))
+        organisation.set_rules(**switches, **short_review.flags, by=get_user(request))
         messages.success(request, "Saved. This applies to drafts and new reviews.")
         return redirect("approval-rules")
 
@@ -121,7 +126,7 @@ def _edit(
 
 
 def _build_initial(current: Organisation) -> FormData:
-    return {**model_to_dict(current), **current.review_months}
+    return {**model_to_dict(current), **current.review_months, "short_review": ShortReview.of(current).value}
 
 
 def mark_keyword(request: PageRequest) -> HttpResponse:

@@ -8,7 +8,7 @@ from registry.design.record.contracts import Contract, Definition, Operation
 from registry.design.record.derived_values import list_effective_topics, list_named_operations
 from registry.design.record.documents import dump, to_canonical_bytes
 from registry.design.record.graphql_errors import list_caller_error_codes
-from registry.design.record.monitoring import Monitoring
+from registry.design.record.monitoring import Monitoring, Tracing
 from registry.design.record.operation_policies import normalize_path
 from registry.design.record.policy import LIVE_PARTS, Backoff, OperationPolicy, Policy
 from registry.design.record.protocols import has_own_scheme
@@ -81,7 +81,7 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
         topics=record.topics,
         ordering=record.ordering,
         deduplication=record.deduplication,
-        monitoring=Monitoring(tracing=tracing.model_copy(update={"sampling": sampling})),
+        monitoring=Monitoring(tracing=Tracing(headers=tracing.headers, sampling=sampling)),
     )
 
 

@@ -19,6 +19,8 @@ class Organisation(models.Model):
     review_mode = models.CharField(max_length=20, choices=ReviewMode, default=ReviewMode.FIVE_ROLES)
     has_wording_rule = models.BooleanField(default=False, db_default=False)
     """Whether the author and one approver are enough for a change of wording."""
+    has_descriptive_rule = models.BooleanField(default=False, db_default=False)
+    """Whether they are also enough for a change of descriptive fields, such as a contact."""
     requires_completeness = models.BooleanField(default=True, db_default=True)
     """Whether what isn't stated is an error or a warning by criticality, and also someone who works alone justifies
     warnings.
@@ -44,6 +46,10 @@ class Organisation(models.Model):
         constraints = (
             models.CheckConstraint(condition=Q(id=1), name="organisation_once"),
             models.CheckConstraint(condition=Q(review_mode__in=ReviewMode.values), name="organisation_mode_known"),
+            models.CheckConstraint(
+                condition=Q(has_wording_rule=True) | Q(has_descriptive_rule=False),
+                name="organisation_descriptive_rule_includes_wording",
+            ),
         )
 
     def __str__(self) -> str:

@@ -13,8 +13,9 @@ from django.db.models import QuerySet
 from registry.access import permissions
 from registry.design.diff import compare
 from registry.design.diff.affected_systems import find_affected_systems
-from registry.design.diff.wording import is_wording_change, rewords_terms
+from registry.design.diff.wording import has_changed, name_binding_change, rewords_terms
 from registry.design.record import DesignRecord
+from registry.design.record.base import Trait
 from registry.design.record.classification import UNCLASSIFIED
 from registry.design.record.message_retries import list_retried_topics
 from registry.design.record.saga import Saga
@@ -30,6 +31,7 @@ from registry.models import (
     ReviewMode,
     Revision,
     Role,
+    ScenarioResult,
     Tag,
 )
 from registry.services import signing_teams, system_index
@@ -54,6 +56,13 @@ class Submission(Enum):
         return cls.IN_CONSOLE if requirement.get("is_from_console") else cls.BY_PROGRAM
 
 
+@dataclass(frozen=True, slots=True)
+class Decision:
+    requirement: dict[str, Any]
+    full_reason: str = ""
+    """Why the review isn't short, if the organisation has short reviews and one would spare signatures."""
+
+
 def decide_requirement(
     base: Revision | None,
     draft: Revision,
@@ -62,10 +71,19 @@ def decide_requirement(
     *,
     submission: Submission = Submission.BY_PROGRAM,
 ) -> dict[str, Any]:
-    """Return the signatures that a draft, or `record` in its place, needs after `base`, the version in force.
+    """Return the signatures that a draft, or `record` in its place, needs after `base`, the version in force."""
+    return decide(base, draft, author, record, submission=submission).requirement
 
-    Rules are matched for both versions and each role gets the higher number, so that a change can't choose its rule.
-    """
+
+def decide(
+    base: Revision | None,
+    draft: Revision,
+    author: Person,
+    record: DesignRecord | None = None,
+    *,
+    submission: Submission,
+) -> Decision:
+    """Rules are matched for both versions and each role gets the higher number, so a change can't choose its rule."""
     before = base.record if base else None
     after = record or draft.record
     organisation = Organisation.objects.first() or Organisation()
@@ -79,15 +97,20 @@ def decide_requirement(
     if before is not None:
         for old_tags in earlier_tags or [tags]:
             requirement = _combine(matcher.match(before, old_tags), requirement)
-    # An approval ends the history of tags, so a light one would free later changes from the rule of a removed tag.
-    has_same_tags = all(old_tags == tags for old_tags in earlier_tags)
-    may_be_lighter = organisation.has_wording_rule and has_same_tags and requirement.get("mode") != ReviewMode.ALONE
     if submission != Submission.BY_PROGRAM:
         requirement["is_from_console"] = True
-    if base and may_be_lighter and not matcher.is_section_watched(after, tags) and _is_wording(base, draft, after):
-        needs_claim = requirement["minimums"] != SHORT_MINIMUMS and rewords_terms(base.record, after)
-        if not needs_claim or submission != Submission.IN_CONSOLE:
-            return _shorten(requirement, submission, needs_claim=needs_claim)
+    full_reason = ""
+    if base and organisation.has_wording_rule and requirement.get("mode") != ReviewMode.ALONE:
+        full_reason = (
+            name_binding_change(base.record, after, frees_descriptive=organisation.has_descriptive_rule)
+            or _name_strict_rule(matcher, after, tags, earlier_tags)
+            or _name_side_effect(base, draft, after)
+        )
+        if not full_reason:
+            needs_claim = requirement["minimums"] != SHORT_MINIMUMS and rewords_terms(base.record, after)
+            if not needs_claim or submission != Submission.IN_CONSOLE:
+                short_requirement = _shorten(requirement, submission, needs_claim=needs_claim)
+                return Decision(short_requirement | _mark_descriptive(base.record, after))
     if list_retried_topics(after) or (base and list_retried_topics(base.record)):
         requirement["has_message_retries"] = True
     roles = requirement["minimums"]
@@ -103,7 +126,7 @@ def decide_requirement(
     requirement |= teams
     for role, groups in requirement.get("teams", {}).items():
         requirement["minimums"][role] = max(requirement["minimums"][role], len(groups))
-    return requirement
+    return Decision(requirement, "" if requirement["minimums"] == SHORT_MINIMUMS else full_reason)
 
 
 def _shorten(full_requirement: dict[str, Any], submission: Submission, *, needs_claim: bool) -> dict[str, Any]:
@@ -116,18 +139,49 @@ def _shorten(full_requirement: dict[str, Any], submission: Submission, *, needs_
     return requirement
 
 
+def _mark_descriptive(before: DesignRecord, after: DesignRecord) -> dict[str, bool]:
+    marks = {"changes_descriptive": Trait.DESCRIPTIVE, "changes_address": Trait.FREE_ADDRESS}
+    return {name: True for name, trait in marks.items() if has_changed(trait, before, after)}
+
+
 def needs_justifications(requirement: dict[str, Any]) -> bool:
     """Whether warnings need a justification. Someone who works alone has no one to convince."""
     is_alone = requirement.get("mode") == ReviewMode.ALONE
     return not (is_alone and Organisation.objects.filter(requires_completeness=False).exists())
 
 
-def _is_wording(base: Revision, draft: Revision, record: DesignRecord) -> bool:
-    """Whether only wording changes, and the approval changes nothing in an environment that serves other settings."""
-    if not is_wording_change(base.record, record) or _select_new_descriptions(base, draft).exists():
-        return False
-    plans = forecast_approval(draft.integration, record).plans
-    return not any((plan.is_behind and plan.changes) or plan.endings for plan in plans if plan.makes_release)
+def _name_strict_rule(
+    matcher: "_Matcher", record: DesignRecord, tags: frozenset[str], earlier_tags: list[frozenset[str]]
+) -> str:
+    """Say why the approval rules allow no short review, or return ""."""
+    # An approval ends the history of tags, so a short one would free later changes from the rule of a removed tag.
+    if any(old_tags != tags for old_tags in earlier_tags):
+        return "the tags have changed since the last approval"
+    if matcher.is_section_watched(record, tags):
+        return "an approval rule names the changed section"
+    return ""
+
+
+def _name_side_effect(base: Revision, draft: Revision, record: DesignRecord) -> str:
+    """Say what the approval changes besides the record's texts, or return ""."""
+    if _select_new_descriptions(base, draft).exists():
+        return "an API description has changed"
+    if title := _find_tested_scenario(base, record):
+        return f"the scenario “{title}” has test results, and its expected result has changed"
+    for plan in forecast_approval(draft.integration, record).plans:
+        if plan.makes_release and ((plan.is_behind and plan.changes) or plan.endings):
+            return f"approval changes what is live or planned in {plan.environment.name}"
+    return ""
+
+
+def _find_tested_scenario(base: Revision, record: DesignRecord) -> str | None:
+    """Return a tested scenario whose expected result changes. Its pass would no longer count in release checks."""
+    titles = []
+    for old, new in zip(base.record.testing.scenarios, record.testing.scenarios, strict=True):
+        if new.title and old.expected != new.expected:
+            titles.append(new.title)
+    results = ScenarioResult.objects.filter(revision__integration=base.integration_id, removed_in=None)
+    return results.filter(scenario__in=titles).values_list("scenario", flat=True).first()
 
 
 def build_mode_requirement(mode: ReviewMode) -> dict[str, Any]:

@@ -83,6 +83,9 @@ from registry.services.set_up import organisation
 base = Integration.objects.get().in_force
 reworded = replace_value(base.record, "overview.purpose", "Other words.")
 requirement = requirements.decide_requirement(base, base, Person.objects.get(username="ann"), reworded)
+renamed = replace_value(base.record, "overview.project", "Another project")
+project_requirement = requirements.decide_requirement(base, base, Person.objects.get(username="ann"), renamed)
+print(f"descriptive: {'is_wording' in project_requirement}, ", end="")
 print(f"set-up: {organisation.needs_set_up()}, wording: {'is_wording' in requirement}, ", end="")
 incomplete = replace_value(replace_value(base.record, "overview.criticality", "high"), "sla.rto", None)
 for finding in revisions.check_record(base, incomplete):
@@ -161,7 +164,7 @@ def test_older_database_can_finish_its_review_and_read_its_letter(restored, vers
 )
 def test_older_database_keeps_its_rules(restored, has_wording_rule):
     output = manage(restored, "shell", "--no-imports", "-c", JUDGE_CHANGES)
-    assert f"set-up: False, wording: {has_wording_rule}, rto-missing: error" in output
+    assert f"descriptive: False, set-up: False, wording: {has_wording_rule}, rto-missing: error" in output
 
 
 @pytest.mark.parametrize(

@@ -3,40 +3,17 @@
 import pytest
 
 from registry.models import Integration, Membership, Notice, Person, Review, System
-from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews
 from registry.services.set_up import organisation
 from registry.support.errors import Conflict, NotAllowed
-from tests.console.browsing import form, sign_in, text
+from tests.console.browsing import text
+from tests.involved_systems.console_steps import open_submit_page, read_notice, read_review, submit_in_console
 from tests.involved_systems.records import STEP, ZEBRA, build_document, build_saga
 from tests.landscape import DOCUMENT
 from tests.registry.services.review.signing_steps import ALL_FIVE, find_waiting, sign_as, submit
 
 THREE_PARTIES = build_document(parties=[*DOCUMENT["parties"], ZEBRA], saga=build_saga(service="Marked Kitchen"))
 TWO = {"author": 1, "approver": 1}
-
-
-def open_submit_page(author, sections):
-    integration = Integration.objects.get()
-    draft = revisions.start_draft(integration, by=author) if integration.in_force else integration.revisions.get()
-    revisions.save(draft, draft.document | sections, by=author, if_match=draft.etag)
-    return sign_in(author).get(f"/integrations/{integration.slug}/submit/")
-
-
-def submit_in_console(author, sections, **typed):
-    page = open_submit_page(author, sections)
-    fields = form(page, "submit") | {"change_note": "Why", "justification": "Agreed", "later": "1"} | typed
-    page.client.post(page.request["PATH_INFO"], fields)
-    return Review.objects.open().get()
-
-
-def read_review(person, **fields):
-    url = f"/integrations/{Integration.objects.get().slug}/review/"
-    return text(sign_in(person).post(url, fields, follow=True) if fields else sign_in(person).get(url))
-
-
-def read_notice(person, kind="review.opened"):
-    return Notice.objects.filter(person=person, kind=kind).latest("pk").text
 
 
 def test_each_team_signs_its_own_part_of_a_first_version(draft, kim, ann, paul, sign):

@@ -1,4 +1,4 @@
-"""Tells a change of wording from a change of the design."""
+"""Tells a change of wording, or of descriptive fields, from a change that binds."""
 
 import re
 from typing import Any
@@ -6,7 +6,7 @@ from typing import Any
 from ..note_markup import list_link_targets
 from ..record import DesignRecord, pointers
 from ..record.base import Part, Trait, list_fields_with
-from .changes import compare
+from .changes import Change, compare
 from .files import judge_files
 
 TERMS = ("contracts", "events", "saga")
@@ -15,14 +15,50 @@ _ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w
 """An address that the console may show as text, but that readers copy, or that becomes a link in an export."""
 
 
-def is_wording_change(before: DesignRecord, after: DesignRecord) -> bool:
-    """Whether the records differ, and only in wording."""
+def name_binding_change(before: DesignRecord, after: DesignRecord, *, frees_descriptive: bool) -> str:
+    """Say in a few words what binds in a change. Return "" if only wording differs, or descriptive fields if they
+    are free.
+    """
+    if before == after:
+        return "no text of the record has changed"
     # Notes are the only definition of these protocols.
     if before.notes != after.notes and any(contract.traits.is_unread for contract in before.contracts):
-        return False
-    if before == after or _drop_wording(before) != _drop_wording(after):
-        return False
-    return not any(judge_files(before, after, compare(before, after)).values())
+        return "the notes may define the interface"
+    traits = (Trait.WORDING, Trait.DESCRIPTIVE) if frees_descriptive else (Trait.WORDING,)
+    changes = compare(before, after)
+    if _drop_texts(before, traits) != _drop_texts(after, traits):
+        return _name_first_binding(changes, frees_descriptive=frees_descriptive)
+    if any(judge_files(before, after, changes).values()):
+        return "the changed text may define a file's layout"
+    return ""
+
+
+def _name_first_binding(changes: list[Change], *, frees_descriptive: bool) -> str:
+    names = []
+    for change in changes:
+        spec = change.spec
+        if spec is None or not (spec.is_wording or (frees_descriptive and spec.is_descriptive)):
+            names.append(f"“{change.label}”")
+        elif not spec.has_free_address and list_links(change.before or "") != list_links(change.after or ""):
+            names.append(f"a link in “{change.label}”")
+    if not names:
+        return "the order of a list has changed"
+    first, *others = dict.fromkeys(names)
+    if others:
+        return f"{first} and {len(others):,} more have changed"
+    return f"{first} has changed"
+
+
+def has_changed(trait: Trait, before: DesignRecord, after: DesignRecord) -> bool:
+    """Whether a field with this trait differs between two records that have the same rows."""
+    return _list_values(trait, before) != _list_values(trait, after)
+
+
+def _list_values(trait: Trait, record: DesignRecord) -> list[str | None]:
+    values: list[str | None] = []
+    for _, part in pointers.walk(record):
+        values += [getattr(part, name) for name in list_fields_with(trait, type(part))]
+    return values
 
 
 def rewords_terms(before: DesignRecord, after: DesignRecord) -> bool:
@@ -40,16 +76,17 @@ def list_annotated_places(before: DesignRecord, after: DesignRecord) -> set[str]
     return {place for place in places if pointers.get_section(place) in TERMS}
 
 
-def _drop_wording(node: Any) -> Any:
-    """Return the design without its prose. Links stay, because a changed link is more than a change of wording."""
+def _drop_texts(node: Any, traits: tuple[Trait, ...]) -> Any:
+    """Return the design without the texts that have these traits. Their links stay, unless the address is free."""
     if isinstance(node, tuple):
-        return [_drop_wording(element) for element in node]
+        return [_drop_texts(element, traits) for element in node]
     if not isinstance(node, Part):
         return node
-    wording = list_fields_with(Trait.WORDING, type(node))
-    design = {name: _drop_wording(field) for name, field in node}
-    for name in wording:
-        design[name] = list_links(design[name] or "")
+    design = {name: _drop_texts(field, traits) for name, field in node}
+    free_addresses = list_fields_with(Trait.FREE_ADDRESS, type(node))
+    for trait in traits:
+        for name in list_fields_with(trait, type(node)):
+            design[name] = None if name in free_addresses else list_links(design[name] or "")
     return design
 
 

@@ -34,6 +34,8 @@ class Spec:
     quantity: Quantity | None = None
     is_slug: bool = False
     is_wording: bool = False
+    is_descriptive: bool = False
+    has_free_address: bool = False
     max_items: int = MAX_LIST_LENGTH
 
     @property
@@ -138,6 +140,8 @@ def get_spec(part: type[Part], name: str) -> Spec:
         quantity=get_quantity(name, info),
         is_slug=scalar == Slug,
         is_wording=Trait.WORDING in info.metadata,
+        is_descriptive=Trait.DESCRIPTIVE in info.metadata,
+        has_free_address=Trait.FREE_ADDRESS in info.metadata,
     )
 
 

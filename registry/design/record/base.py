@@ -7,7 +7,7 @@ from dataclasses import replace
 from datetime import date
 from enum import Enum, auto
 from functools import cache
-from typing import Annotated, Any, ClassVar, Unpack
+from typing import Annotated, Any, ClassVar, Literal, Unpack
 from zoneinfo import available_timezones
 
 from pydantic import (
@@ -43,6 +43,8 @@ class Trait(Enum):
 
     PLAIN = auto()
     WORDING = auto()
+    DESCRIPTIVE = auto()
+    FREE_ADDRESS = auto()
 
 
 class Part(BaseModel):
@@ -98,12 +100,14 @@ def optional_field(
     example_of: str | None = None,
     protocol: str | None = None,
     is_wording: bool = False,
+    describes: Literal["text", "address"] | None = None,
     **meaning: Unpack[MeaningArguments],
 ) -> Any:
     """Declare an optional field. `unit` is only needed if the field's name doesn't end in one.
 
     `example_of` names the field with the schema of an example, `protocol` the only protocol to which the field applies.
-    `is_wording` marks a text that no service, alert or verdict reads. Any other field is part of the design.
+    `is_wording` marks a text that no service, alert or verdict reads. `describes` marks a fact that binds nobody.
+    A link in its "text" still binds, while its "address" may change. Any other field is part of the design.
     """
     extra = {"unit": unit, "widget": widget, "language": language, "example_of": example_of, "protocol": protocol}
     field: Any = Field(
@@ -117,6 +121,10 @@ def optional_field(
     field.metadata.append(Meaning(**meaning))
     if is_wording:
         field.metadata.append(Trait.WORDING)
+    if describes:
+        field.metadata.append(Trait.DESCRIPTIVE)
+    if describes == "address":
+        field.metadata.append(Trait.FREE_ADDRESS)
     return field
 
 

@@ -59,9 +59,9 @@ class Tracing(Part):
     """Headers that are passed on to the next service."""
     sampling: tuple[Sampling, ...] = list_field()
     """The share of calls that are traced in each environment."""
-    tool: Line | None = optional_field("Tempo")
+    tool: Line | None = optional_field("Tempo", describes="text")
     """The tracing tool."""
-    dashboard_url: Url | None = optional_field("https://grafana.example.com/d/orders-payments")
+    dashboard_url: Url | None = optional_field("https://grafana.example.com/d/orders-payments", describes="address")
     """The dashboard to open first."""
 
 
@@ -77,7 +77,7 @@ class AlertRoute(Part):
     """How the notification is sent."""
     target: Line | None = optional_field("checkout-on-call")
     """The service, channel, mailbox or URL that receives it."""
-    escalation: Line | None = optional_field("On-call engineer, then the team lead after 15 minutes")
+    escalation: Line | None = optional_field("On-call engineer, then the team lead after 15 minutes", describes="text")
     """Who responds, how quickly, and who is next."""
     alerts: tuple[Line, ...] = list_field(
         ["integration_orders_payments_circuit_open", "error_budget_1h"], title="Listed alerts"

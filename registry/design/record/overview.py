@@ -44,7 +44,7 @@ class Overview(Part):
     TITLE: ClassVar[str] = "Overview"
     ON_CHANGE = HARMLESS
 
-    project: Line | None = optional_field("Checkout renewal")
+    project: Line | None = optional_field("Checkout renewal", describes="text")
     """The project or programme this integration belongs to."""
     type: IntegrationType | None = optional_field("synchronous")
     """How the two sides communicate: calls, events or queues, both, or files."""

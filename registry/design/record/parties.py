@@ -21,7 +21,7 @@ class Party(Part):
     """The system's name in the catalog."""
     team: Slug | None = optional_field("checkout", refers_to="teams")
     """The team that owns the system. Its lead signs for this party."""
-    contact: Line | None = optional_field("checkout@example.com", address_of="party")
+    contact: Line | None = optional_field("checkout@example.com", address_of="party", describes="address")
     """The team's e-mail address, chat channel or pager."""
     company: Line | None = optional_field("Example Payments Ltd")
     """The name of the outside company that runs the system, for information only."""

@@ -49,7 +49,7 @@ class Scenario(Part):
     """The situation."""
     kind: ScenarioKind | None = optional_field("error")
     """A normal case or an error."""
-    expected: Prose | None = optional_field("The breaker opens after the threshold.")
+    expected: Prose | None = optional_field("The breaker opens after the threshold.", describes="text")
     """The expected result."""
     how_verified: Line | None = optional_field("Automated, in staging, every night", is_wording=True)
     """How the result is checked."""

@@ -22,9 +22,9 @@ class Topology(Part):
     """The queue between the two sides, if the record lists no topics."""
     dead_letter_queue: Line | None = optional_field("orders.events.dlq", refers_to="topics")
     """The queue for messages that could not be processed, if no topic names one."""
-    alert_system: Line | None = optional_field("PagerDuty")
+    alert_system: Line | None = optional_field("PagerDuty", describes="text")
     """The system that notifies people on call."""
-    provider_store: Line | None = optional_field("payments-db")
+    provider_store: Line | None = optional_field("payments-db", describes="text")
     """The provider's database."""
     worker: Line | None = optional_field("PaymentEventWorker")
     """The provider's process that publishes or processes events."""

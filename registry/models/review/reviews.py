@@ -345,7 +345,8 @@ class Review(models.Model):
     list of groups for each lead's role. Each group needs the signature of a lead of one of its `teams`.
     `mode` names a review mode other than five roles, and `restarted` who restarted the review, and why.
     `is_wording` says that the rule for changes of wording applied, `rewords_terms` that it spared signatures for text
-    inside contracts, events or the saga, and `claims_same_meaning` that the author vouches for that text.
+    inside contracts, events or the saga, and `claims_same_meaning` that the author vouches for that text. Such a
+    short review has `changes_descriptive` if descriptive fields change, and `changes_address` if a free address does.
     Without `is_from_console`, `unasked_teams` are affected but needn't sign. With `has_saga`, leads also sign the saga.
     """
     state = models.CharField(max_length=20, choices=State, default=State.OPEN)

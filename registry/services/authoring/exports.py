@@ -74,7 +74,11 @@ def _load_full_approval(review: Review) -> FullApproval | None:
     rows: list[SignatureRow] = []
     for role in list_document_roles(full_review):
         rows += [row for row in _build_signature_rows(role, sign_offs) if row.name]
-    return FullApproval(full_review.version, tuple(rows))
+    earlier_requirements = approvals.filter(pk__gt=full_review.pk).values_list("requirement", flat=True)
+    requirements = [*earlier_requirements, review.requirement]
+    changes_descriptive = any("changes_descriptive" in requirement for requirement in requirements)
+    # A review keeps the draft's number, such as 0.1 for what was approved as 1.0.
+    return FullApproval(full_review.revision.version, tuple(rows), changes_descriptive)
 
 
 def _load_type_names(revision: Revision) -> dict[frozenset[str], str]:

@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from registry.access import scoping
-from registry.design.diff import Verdict
+from registry.design.diff import Verdict, compare
 from registry.models import IndexedSystem, Person, Review, System
 from registry.services import briefings, signing_teams
 from registry.services.notifications import sign_requests
@@ -30,8 +30,7 @@ def notify_reworded(review: Review) -> None:
     """Send the parties' leads the words that a short review changes in their contracts, events or saga."""
     if not review.requirement.get("rewords_terms"):
         return
-    record, author = review.record, review.submitted_by.name
-    teams = signing_teams.load_ownership(None, record, review.integration_id).find_responsible_teams(record.parties)
+    author = review.submitted_by.name
     claim = f"{author} submitted new wording through the API."
     if review.requirement.get("claims_same_meaning"):
         claim = f"{author} says that the new wording means the same."
@@ -42,7 +41,30 @@ def notify_reworded(review: Review) -> None:
         "If the meaning has changed, comment on the review. Its approver can ask for all signatures.",
     )
     title = f"New wording: {review.integration.name} {review.version}"
-    notify(_list_leads(review, teams), "review.reworded", title, text, review)
+    notify(_list_party_leads(review), "review.reworded", title, text, review)
+
+
+def notify_new_address(review: Review) -> None:
+    """Send the parties' leads a contact or a dashboard that a short review changes."""
+    base = review.integration.in_force
+    if base is None or not review.requirement.get("changes_address"):
+        return
+    lines = []
+    for change in compare(base.record, review.record):
+        if change.spec and change.spec.has_free_address:
+            lines.append(f"{change.label}: {change.after or 'not stated'} (before: {change.before or 'not stated'})")
+    text = briefings.join_paragraphs(
+        f"{review.submitted_by.name} changes a contact or a dashboard. Only an approver is asked to sign.",
+        sign_requests.format_list("Changes:", lines, len(lines)),
+        "If an address is wrong, comment on the review.",
+    )
+    title = f"New contact or dashboard: {review.integration.name} {review.version}"
+    notify(_list_party_leads(review), "review.new_address", title, text, review)
+
+
+def _list_party_leads(review: Review) -> list[Person]:
+    ownership = signing_teams.load_ownership(None, review.record, review.integration_id)
+    return _list_leads(review, ownership.find_responsible_teams(review.record.parties))
 
 
 def _list_leads(review: Review, teams: Collection[str]) -> list[Person]:

@@ -249,6 +249,8 @@ def _start_round(
     review_notices.notify_review_opened(new_round)
     if not old_round.requirement.get("rewords_terms"):
         lead_notices.notify_reworded(new_round)
+    if not old_round.requirement.get("changes_address"):
+        lead_notices.notify_new_address(new_round)
     obstacles.check(new_round.pk)
     return new_round
 

@@ -110,6 +110,7 @@ def submit(
     _notify_consumers(review, verdict)
     lead_notices.notify_readers(review, verdict)
     lead_notices.notify_reworded(review)
+    lead_notices.notify_new_address(review)
     return review
 
 

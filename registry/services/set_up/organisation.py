@@ -26,7 +26,12 @@ FIRST_ROLES = frozenset({"lead-architects", "approvers", "on-call"})
 MAX_REVIEW_MONTHS = 120
 MAX_ENVIRONMENTS = 10
 PRODUCTION_SLUGS = ("production", "prod", "prd", "live")
-FIRST_RULES = {"has_wording_rule": True, "requires_completeness": False, "requires_details": False}
+FIRST_RULES = {
+    "has_wording_rule": True,
+    "has_descriptive_rule": True,
+    "requires_completeness": False,
+    "requires_details": False,
+}
 """What a new installation starts with. The columns' defaults are the stricter rules of upgraded ones."""
 
 
@@ -110,6 +115,7 @@ def set_rules(
     *,
     has_wording_rule: bool,
     requires_completeness: bool,
+    has_descriptive_rule: bool = False,
     requires_details: bool = False,
     allows_open_details: bool = False,
     requires_second_person: bool = False,
@@ -118,9 +124,12 @@ def set_rules(
 ) -> None:
     """Turn the organisation's rules on or off. Open reviews keep signers, findings and verdict."""
     permissions.require_organisation_editor(by)
+    if has_descriptive_rule and not has_wording_rule:
+        raise Invalid([Problem("has_descriptive_rule", "needs the rule for wording", "Turn on both rules.")])
     organisation = lock()
     after = {
         "has_wording_rule": has_wording_rule,
+        "has_descriptive_rule": has_descriptive_rule,
         "requires_completeness": requires_completeness,
         "requires_details": requires_details,
         "allows_open_details": allows_open_details,

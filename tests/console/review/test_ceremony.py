@@ -16,13 +16,27 @@ LATER = {"change_note": "Changed.", "later": "1"}
 
 
 def test_only_an_administrator_chooses_the_rules(catalog, ada, ann):
-    choice = {"set_rules": "1", "has_wording_rule": "on"}
+    choice = {"set_rules": "1", "short_review": "wording"}
     assert sign_in(ann).post("/approval-rules/", choice).status_code == 403
     assert str(RulesForm.base_fields["requires_completeness"].label) in text(sign_in(ann).get("/approval-rules/"))
     assert "At most the author and one approver" in text(
         edit(sign_in(ada), "/approval-rules/general/", choice, follow=True, page="/approval-rules/")
     )
     assert Organisation.objects.values_list("has_wording_rule", "requires_completeness").get() == (True, False)
+
+
+def test_each_choice_of_the_short_review_is_stored_and_shown(catalog, ada):
+    browser = sign_in(ada)
+    for choice, flags in (("descriptive", (True, True)), ("wording", (True, False)), ("never", (False, False))):
+        page = edit(browser, "/approval-rules/general/", {"short_review": choice}, follow=True, page="/approval-rules/")
+        assert Organisation.objects.values_list("has_wording_rule", "has_descriptive_rule").get() == flags
+        assert page.context["rules_form"]["short_review"].value() == choice
+
+
+@pytest.mark.parametrize("fields", [{"has_wording_rule": "on"}, {"short_review": "always"}], ids=["older", "unknown"])
+def test_a_form_without_a_known_choice_turns_no_short_review_on(catalog, ada, fields):
+    sign_in(ada).post("/approval-rules/general/", fields)
+    assert not Organisation.objects.filter(has_wording_rule=True).exists()
 
 
 @pytest.mark.slow
@@ -32,9 +46,9 @@ def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
     draft = save(draft, draft.document | reword(approved), ann)
     browser = sign_in(ann)
     page = browser.get(SUBMIT)
-    assert "rule for wording" in text(page)
+    assert "required by the short review" in text(page)
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "Agreed."})
-    assert "rule for wording" in text(browser.get(REVIEW))
+    assert "required by the short review" in text(browser.get(REVIEW))
 
 
 @pytest.mark.slow

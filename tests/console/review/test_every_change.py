@@ -7,7 +7,6 @@ import pytest
 from django.template.loader import render_to_string
 
 from console.document.screen_view import ScreenView
-from registry.design.diff.wording import is_wording_change
 from registry.design.record import SECTIONS, documents
 from registry.document.reading.assembling import draw_document
 from registry.formats.importers import Folder
@@ -16,6 +15,7 @@ from registry.services.review import submitting
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import load_revision, parse, read_text
 from tests.record_fields import list_cases
+from tests.registry.design.diff.changed_fields import is_wording_change
 
 pytestmark = [pytest.mark.django_db, pytest.mark.long("sweeps")]
 

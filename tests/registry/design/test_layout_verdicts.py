@@ -9,10 +9,10 @@ from collections import Counter
 import pytest
 
 from registry.design.diff.verdicts import judge_records
-from registry.design.diff.wording import is_wording_change
 from registry.design.record import documents
 from tests.layouts import generate_layout
 from tests.overviews.transfers import build_contract
+from tests.registry.design.diff.changed_fields import is_wording_change
 
 EDITS = ("resize", "insert", "append", "remove", "swap", "use filler", "split filler", "blank", "retype", "describe")
 PLACED = [{"name": "Date", "type": "N", "start": 1, "length": 8}]

@@ -45,14 +45,16 @@ class SignatureRow:
 
 @dataclass(frozen=True, slots=True)
 class FullApproval:
-    """The last version before a change of wording, which needed fewer signatures."""
+    """The last version before short reviews, which needed fewer signatures."""
 
     version: str
     signatures: tuple[SignatureRow, ...]
+    changes_descriptive: bool = False
 
     @property
     def caption(self) -> str:
-        return f"Only wording has changed since version {self.version}, which had the last full approval:"
+        changed = "wording or descriptive fields have" if self.changes_descriptive else "wording has"
+        return f"Only {changed} changed since version {self.version}, which had the last full approval:"
 
 
 @dataclass(frozen=True, slots=True)

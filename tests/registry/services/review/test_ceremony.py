@@ -140,6 +140,7 @@ def test_changing_the_rules_is_an_event_and_needs_an_administrator(ann, ada):
     event_data = json.loads(Event.objects.get(kind="organisation.rules_changed").data)
     assert event_data["before"] == {
         "has_wording_rule": False,
+        "has_descriptive_rule": False,
         "requires_completeness": True,
         "requires_details": True,
         "allows_open_details": False,
@@ -148,6 +149,7 @@ def test_changing_the_rules_is_an_event_and_needs_an_administrator(ann, ada):
     }
     assert event_data["after"] == {
         "has_wording_rule": True,
+        "has_descriptive_rule": True,
         "requires_completeness": False,
         "requires_details": False,
         "allows_open_details": False,
@@ -165,4 +167,5 @@ def test_a_new_installation_starts_with_the_new_rules(ada, way):
         environments.write(
             environments.entry.model_validate({"slug": "production", "name": "Production"}).model_dump(), None, by=ada
         )
-    assert Organisation.objects.values_list("has_wording_rule", "requires_completeness").get() == (True, False)
+    rules = Organisation.objects.values_list("has_wording_rule", "has_descriptive_rule", "requires_completeness")
+    assert rules.get() == (True, True, False)
