@@ -46,15 +46,6 @@ def draw_ages(levels: Sequence[Level]) -> SafeString | str:
     return _add_axes(_draw(description, LEVEL_HOURS, bars), top=_format_age(peak), start="3 days ago")
 
 
-def draw_share(count: int, maximum: int) -> SafeString:
-    """Draw a horizontal bar next to a number. Screen readers skip the bar and read the number."""
-    return format_html(
-        '<svg class="share" viewBox="0 0 100 10" aria-hidden="true" preserveAspectRatio="none">'
-        '<rect class="calls" width="{}" height="10"/></svg>',
-        max(1, round(100 * count / maximum)) if count else 0,
-    )
-
-
 def draw_trend(trend: Trend, *, with_axes: bool = False) -> SafeString:
     """Draw two days of a group by hour."""
     if not any(trend.hours):

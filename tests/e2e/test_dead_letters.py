@@ -63,6 +63,7 @@ def test_the_plan_follows_the_typed_limit(
     page = context.new_page()
     open_as(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive-new", args=[source.pk], query={"to:none": stream.name}))
+    page.get_by_text("Change", exact=True).click()
     for limit, count in (("2", 2), ("", 3), ("2", 2)):
         page.get_by_label("Limit to the oldest").fill(limit)
         expect(page.get_by_role("heading", level=1)).to_have_text(f"Redrive {count} messages")
@@ -231,7 +232,7 @@ def test_letters_are_selected_by_checkbox_and_keyboard(
     select_all.uncheck()
     expect(counter).to_be_hidden()
     page.evaluate("document.activeElement.blur()")
-    for key in ("j", "x", "j", "j", "Shift+X"):
+    for key in ("x", "j", "j", "Shift+X"):
         page.keyboard.press(key)
     expect(counter).to_have_text("3 chosen")
     expect(page.locator("[name=letter]:checked")).to_have_count(3)
