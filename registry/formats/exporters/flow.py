@@ -15,6 +15,8 @@ from registry.design.record.system_names import SystemNames
 from registry.design.record.topic_users import TopicTracer, TopicUsers, find_amqp_topic
 from registry.design.record.topics import Topic
 
+from .alert_sources import AlertSources, find_alert_sources
+
 MAX_SINGLE_CHANNELS = 3
 Names = Mapping[str, str]
 Side = Literal["consumer", "provider"]
@@ -110,6 +112,7 @@ class Flow:
     store: str | None
     store_users: tuple[Service, ...]
     alert: str | None
+    alert_sources: AlertSources
     system_names: Names
     """By slug. A system that isn't among them is shown by its slug."""
 
@@ -147,6 +150,7 @@ class _FlowBuilder:
             store=self.record.topology.provider_store,
             store_users=tuple(self.list_store_users()),
             alert=self.record.topology.alert_system,
+            alert_sources=find_alert_sources(self.record),
             system_names=self.system_names,
         )
 
@@ -389,7 +393,7 @@ def describe_flow(flow: Flow) -> str:
         reader_clause = f"; {readers} {verb} it" if readers else ""
         sentences.append(f"{writers} publishes to {channel.name}{reader_clause}.")
         if channel.dead_letter:
-            alert_clause = f", which alerts {flow.alert}" if flow.alert else ""
+            alert_clause = f", which alerts {flow.alert}" if flow.alert_sources.dead_letters else ""
             sentences.append(f"Messages of {channel.name} that fail go to {channel.dead_letter}{alert_clause}.")
     if flow.store and flow.store_users:
         sentences.append(f"{flow.store_users[0].title} keeps its data in {flow.store}.")

@@ -100,7 +100,7 @@ def _write_edges(flow: Flow, chart: Mermaid) -> Iterator[str]:
     for call in flow.calls:
         lines += _write_call(call, chart)
     for channel in flow.channels:
-        lines += _write_channel(channel, chart, flow.alert)
+        lines += _write_channel(channel, chart, flow.alert if flow.alert_sources.dead_letters else None)
     if flow.store:
         lines += [
             f"    {chart.get_id('service ' + service.key)} --> {chart.get_id('store')}" for service in flow.store_users

@@ -417,18 +417,14 @@ class _Drawing:
     def _render_alert_edges(self) -> Iterator[str]:
         if not self.alert:
             return
-        dead_letter_boxes = [self.boxes[f"dead {name}"] for name in self.failing]
-        breakers = [(self.boxes[key], contract) for key, contract in self.alerting]
-        timed = [entry for entry in breakers if entry[1].policy.circuit_breaker.alert_after_seconds]
+        sources = self.flow.alert_sources
+        dead_letter_boxes = [self.boxes[f"dead {name}"] for name in self.failing if sources.dead_letters]
+        breakers = [(self.boxes[key], contract) for key, contract in self.alerting if sources.breakers]
         for dead_letter_box in dead_letter_boxes:
             yield self._build_dead_letter_edge(dead_letter_box).svg()
-        if timed or not dead_letter_boxes:
-            for box, _ in timed or breakers:
-                yield self._build_breaker_edge(box).svg()
-            self._add_breaker_label(timed)
-        if not dead_letter_boxes and not breakers:
-            x = self.alert.center[0]
-            yield Edge(((x, self.grid.bottom), (x, self.alert.y)), "is-alert").svg()
+        for box, _ in breakers:
+            yield self._build_breaker_edge(box).svg()
+        self._add_breaker_label([entry for entry in breakers if entry[1].policy.circuit_breaker.alert_after_seconds])
 
     def _build_dead_letter_edge(self, dead_letter_box: Box) -> Edge:
         assert self.alert

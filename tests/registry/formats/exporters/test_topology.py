@@ -62,6 +62,13 @@ PAYMENTS: dict[str, Any] = {
             "dead_letter": "payments.events.dlq",
         }
     ],
+    "monitoring": {
+        "metrics": [
+            {"name": "integration_dlq_depth", "condition": "above", "threshold": "0"},
+            {"name": "integration_circuit_open", "condition": "equals", "threshold": "1"},
+        ],
+        "alert_routes": [{"condition": "any alert", "channel": "pagerduty", "target": "checkout"}],
+    },
 }
 
 systems = st.sampled_from(["order-service", "payment-service", "stock-service", "a" * 90, "x"])
