@@ -164,12 +164,12 @@ def test_a_limit_that_is_not_shared_says_that_each_start_has_it_in_full(company,
     preview = text(browser.post(f"{PAGE}live/change/?environment=production", typed))
     assert "calls allowed per day, for each process since its start" in preview
     review = company.submit("payments", document=document)
-    assert "per day for each process, since its start." in text(browser.get(f"{PAGE}review/"))
+    assert "the SDKs give each process the whole limit, from its start." in text(browser.get(f"{PAGE}review/"))
     company.sign(review)
     company.promote("payments")
     for path in ("design/", "live/?environment=production"):
         page = text(browser.get(PAGE + path))
-        assert "At most 6 per day for each process, since its start." in page
+        assert "At most 6 per day" in page and "per day for" not in page and "Not signed: whom this limits." in page
         assert "The SDKs count retries too. Beyond a limit, they raise an error." in page
 
 

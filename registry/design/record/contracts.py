@@ -74,7 +74,7 @@ class Authentication(Part):
     TITLE: ClassVar[str] = "Authentication"
 
     type: AuthenticationType | None = optional_field("oauth2_client_credentials", on_change=if_replaced(BREAKS_ACCESS))
-    """The authentication method. For a bearer token that isn't a JWT, choose Other."""
+    """The authentication method."""
     second_type: AuthenticationType | None = optional_field(
         "mtls",
         title="Second method",

@@ -19,7 +19,7 @@ _LABELS = {
     "hmac_signature": "HMAC signature",
     "ssh_key": "SSH key",
     "file_based": "File-based",
-    "bearer_jwt": "Bearer JWT",
+    "bearer_jwt": "Bearer token",
     "api_key": "API key",
     "oauth2_client_credentials": "OAuth 2 client credentials",
     "mtls": "Mutual TLS",
