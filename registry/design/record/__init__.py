@@ -66,6 +66,17 @@ class DesignRecord(Part):
         protocols = {contract.protocol for contract in self.contracts}
         return protocols == {"file"} and not self.topics and not self.events
 
+    @property
+    def unstated_types(self) -> list[str]:
+        """The types that its calls and messages have, and that the field Type leaves out."""
+        if self.overview.type in (None, "bidirectional"):
+            return []
+        has_content = {
+            "synchronous": any(contract.traits.usual_type == "synchronous" for contract in self.contracts),
+            "asynchronous": bool(self.events or self.topics),
+        }
+        return [kind for kind, is_present in has_content.items() if is_present and kind != self.overview.type]
+
 
 SECTIONS: tuple[str, ...] = tuple(DesignRecord.model_fields)
 FREE_SECTIONS = ("notes", "attachments", "answers")

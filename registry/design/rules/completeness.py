@@ -27,10 +27,10 @@ from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
 from ..record.topics import Topic
 from .base import NO_CONTRACT, Rule, RuleResults, Scope, add, rule
+from .integration_types import TYPES, fit_to_type
 from .operating.testing import FAILURES
 
 CRITICALITIES = ("critical", "high", "medium", "low")
-TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_based": "F"}
 _SEVERITIES = {"E": Severity.ERROR, "W": Severity.WARNING, "H": Severity.HINT}
 _AMBIGUOUS_FIELDS = (
     "type",
@@ -378,9 +378,10 @@ def get_severity(requirement: Requirement, record: DesignRecord, contract: Contr
     """How bad it is that this record lacks it. While type or criticality are open, only what every record needs counts."""
     kind = record.overview.type
     criticality = contract.criticality or record.overview.criticality
-    if (TYPES[kind] not in requirement.types) if kind else (requirement.types != "SABF"):
-        return None
-    return _SEVERITIES.get(requirement.levels[CRITICALITIES.index(criticality or "low")])
+    severity = _SEVERITIES.get(requirement.levels[CRITICALITIES.index(criticality or "low")])
+    if kind is None:
+        return severity if requirement.types == "SABF" else None
+    return fit_to_type(severity, requirement.types, record)
 
 
 def _check_requirement(requirement: Requirement, scope: Scope[Part]) -> RuleResults:

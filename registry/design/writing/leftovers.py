@@ -13,8 +13,6 @@ def describe_leftovers(before: DesignRecord, edited: DesignRecord) -> Iterator[s
         yield from _describe_old_names(before, edited)
     if before.events != edited.events:
         yield from _describe_unused_topics(before, edited)
-    if edited.events and not before.events and edited.overview.type == "synchronous":
-        yield "The integration's type is still Synchronous. You can change it in the overview."
 
 
 def _describe_old_names(before: DesignRecord, edited: DesignRecord) -> Iterator[str]:

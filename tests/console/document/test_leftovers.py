@@ -42,9 +42,3 @@ def test_no_topic_is_announced_if_the_list_is_full(open_window):
     window = open_window(EVENTS | {"topics": [{"name": "orders"}, *other_topics]})
     assert window.type("events.0.topic", "sales")["remarks"] == []
     assert "sales" not in [topic.name for topic in load_revision().record.topics]
-
-
-def test_only_the_first_event_of_a_synchronous_integration_points_to_the_type(open_window):
-    window = open_window({"overview": {"type": "synchronous"}})
-    remarks = [window.press("add", "events", text=name)["remarks"] for name in ("paid", "refunded")]
-    assert remarks == [["The integration's type is still Synchronous. You can change it in the overview."], []]

@@ -50,6 +50,29 @@ def check_protocol_mismatch(scope: Scope[Contract]) -> RuleResults:
         )
 
 
+@rule("type-differs", Severity.HINT, "The type leaves out calls or messages", on=DesignRecord)
+def check_type_differs(scope: Scope[DesignRecord]) -> RuleResults:
+    """Lists, filters and approval rules go by the type. It gets out of date when an integration of calls gains events,
+    or the other way round.
+
+    Bad: type synchronous, with a REST contract and an event. Good: type bidirectional.
+
+    Correct the type.
+    """
+    record = scope.record
+    if record.overview.type == "file_based" or not record.unstated_types:
+        return
+    [kind] = record.unstated_types
+    has_calls = any(contract.traits.usual_type == "synchronous" for contract in record.contracts)
+    has_messages = record.events or record.topics or any(contract.protocol == "amqp" for contract in record.contracts)
+    right_type = "bidirectional" if has_calls and has_messages else kind
+    content = "calls" if kind == "synchronous" else "messages"
+    label = labels.format_choice(right_type)
+    repair = set_value(f"Make it {label.lower()}", "/overview.type", right_type)
+    message = f"The type is {labels.format_choice(record.overview.type or '')}, but the record has {content}."
+    yield "overview.type", message, f"Choose {label}.", repair
+
+
 @rule("file-contract-missing", Severity.WARNING, "File-based without a file contract", on=DesignRecord)
 def check_file_contract_missing(scope: Scope[DesignRecord]) -> RuleResults:
     """A file-based integration needs a contract with the protocol “file”, which states the file name pattern, format,

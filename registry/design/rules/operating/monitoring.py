@@ -11,6 +11,7 @@ from ...record.findings import Severity
 from ...record.monitoring import AlertRoute, Metric, Monitoring, Tracing
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..calls.breaker import describe_late_alert
+from ..integration_types import fit_to_type
 from ..repairs import set_value
 from ..standard_rows import is_standard_metric
 
@@ -230,7 +231,7 @@ def check_key_metric_missing(scope: Scope[Monitoring]) -> RuleResults:
         return
     names = " ".join(metric.name or "" for metric in scope.part.metrics)
     for title, (types, pattern) in KEY_METRICS.items():
-        if kind[0].upper() in types and not re.search(pattern, names, re.IGNORECASE):
+        if fit_to_type(Severity.HINT, types, scope.record) and not re.search(pattern, names, re.IGNORECASE):
             yield "metrics", f"No metric for {title}.", "Add a metric for it."
 
 

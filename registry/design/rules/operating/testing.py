@@ -7,6 +7,7 @@ from ...record import DesignRecord
 from ...record.findings import Severity
 from ...record.testing import Testing
 from ..base import RuleResults, Scope, rule
+from ..integration_types import fit_to_type
 
 
 class Failure(NamedTuple):
@@ -51,12 +52,13 @@ def check_error_scenario_missing(scope: Scope[Testing]) -> RuleResults:
         f"{scenario.title} {scenario.expected}" for scenario in scope.part.scenarios if scenario.kind != "happy"
     )
     for failure in FAILURES:
-        if kind[0].upper() in failure.types and not re.search(failure.words, scenario_text, re.IGNORECASE):
+        own_severity = fit_to_type(severity, failure.types, scope.record)
+        if own_severity and not re.search(failure.words, scenario_text, re.IGNORECASE):
             yield (
                 "scenarios",
                 f"No scenario for “{failure.title}”.",
                 f"Add it; expected: {failure.expected}.",
-                severity,
+                own_severity,
             )
 
 

@@ -20,6 +20,9 @@ PERSONAL = re.compile(
     r"ip_?address|password|gender|religion|diagnosis|salary",
     re.IGNORECASE,
 )
+PERSONAL_IDS = re.compile(r"tax_?id|passport|\bssn\b|social_?security|gender|religion|diagnosis", re.IGNORECASE)
+"""Any other ID only refers to data that is stored elsewhere, as email_id does."""
+_REFERENCE = re.compile(r"[-_](?:ids?|uuid)$", re.IGNORECASE)
 MARKS = ("x-pii", "x-masked", "x-encrypted", "x-tokenized", "x-classification")
 SECRET_RULE = "secret-in-record"  # noqa: S105 - the code of a rule
 PLACEHOLDER_FIX = "Write a placeholder such as <token>."
@@ -67,7 +70,10 @@ def _is_unmarked_personal(name: str, schema: Any) -> bool:
 
 
 def _is_personal(name: str) -> bool:
-    return PERSONAL.search(re.sub(r"(?<=[a-z])(?=[A-Z])", "_", name)) is not None
+    words = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", name)
+    if _REFERENCE.search(words):
+        return PERSONAL_IDS.search(words) is not None
+    return PERSONAL.search(words) is not None
 
 
 @rule("personal-data-example", Severity.WARNING, "Personal data in an example", on=WITH_JSON)

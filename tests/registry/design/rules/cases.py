@@ -857,6 +857,17 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"overview.type": "synchronous"},
+        [
+            (
+                "type-differs",
+                "overview.type",
+                "The type is Synchronous, but the record has messages.",
+                "Choose Bidirectional.",
+            )
+        ],
+    ),
+    (
         {"overview.type": "file_based"},
         [
             (
