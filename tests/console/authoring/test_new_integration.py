@@ -80,3 +80,9 @@ def test_anonymous_user_is_redirected_to_sign_in(client, integration):
 def test_query_count(browser):
     with QueryLimit(6):
         assert browser.get("/integrations/new/").status_code == 200
+
+
+def test_a_record_leads_to_its_copy(browser: Client, integration: Integration) -> None:
+    link = f"/integrations/new/?copy={integration.slug}"
+    assert f'href="{link}"' in browser.get(f"/integrations/{integration.slug}/design/").content.decode()
+    assert browser.get(link).context["form"].initial["copy"] == integration.slug
