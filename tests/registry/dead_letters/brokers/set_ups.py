@@ -71,7 +71,7 @@ class Scenario:
             assert int(count) <= len(received), words
         for row in page.content.decode().split('<th scope="row"')[1:]:
             order = re.findall(r"A-\d+", row)[0]
-            if re.search("Delivered|t fail again|Failed again", row):
+            if re.search("Delivered|Taken, not back|Failed again", row):
                 assert order in received, words
             if "Failed again" in row:
                 assert order not in self.read_orders("billed"), words
@@ -116,10 +116,10 @@ class Scenario:
         self.set_mode("hung")
         self.retry()
         if commits_early:
-            self.work_until_shown("taken, and not back")
+            self.work_until_shown("taken, not back")
         else:
             self.work_until_shown("3 of 3 sent, result unknown")
-            assert (self.list_orders("open"), self.list_orders("done")) == (ORDERS, [])
+            assert [self.list_orders(status) for status in ("uncertain", "open", "done")] == [ORDERS, [], []]
         self.set_mode("broken")
         self.work_until_shown("3 of 3 failed again")
         self.wait_for_failures(9)

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 import pytest
 from django.urls import reverse
 
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import connections
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt, RedriveJob
 from tests.console.browsing import text
@@ -34,6 +35,7 @@ def run_worker(founder, urls, folder):
         assert f"{queue} is a destination now" in text(page) and f"Allow {queue}" not in text(page)
         DeadLetterSource.objects.update(returns_within_seconds=3)
         on_call.work_until(lambda: DeadLetter.objects.count() == 60, log.read_text)
+        refreshing.refresh_all()
         yield queue, log
 
 

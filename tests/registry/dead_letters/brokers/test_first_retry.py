@@ -38,7 +38,8 @@ def test_spring_amqp_failures_reach_only_their_consumer_in_three_forms(founder, 
 
         (tmp_path / "repaired").touch()
         dialog = open_dialog(founder)
-        assert "3 to billing Only the consumer of this queue" in text(dialog) and "1 to shipping" in text(dialog)
+        assert "3 to billing" in text(dialog) and "1 to shipping" in text(dialog)
+        assert "Only the consumer of this queue" in text(dialog)
         assert "refunds" not in text(dialog), "Its binding doesn't match."
         submit(founder, dialog, "retry", act="send")
         assert background.drive_redrives() == 4

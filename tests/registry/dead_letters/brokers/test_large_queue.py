@@ -9,7 +9,7 @@ import pytest
 from django.utils import timezone
 
 from registry.dead_letters import destinations
-from registry.dead_letters.collection import collecting
+from registry.dead_letters.collection import collecting, refreshing
 from registry.dead_letters.redrives import waves
 from registry.models import DeadLetterSource, Person, RedriveJob
 from tests import background
@@ -50,7 +50,9 @@ def test_each_task_is_collected_and_redriven_once(transactional_db, founder, url
         submit(founder, queues, "pick", place=dead_queue.name, place_kind="classic", team="Shop", act="take_over")
         source = DeadLetterSource.objects.get()
         destinations.add(source, topic=queue.name, topic_kind="classic", by=ada)
-        assert "19,500 messages are not yet collected" in text(open_dialog(founder))
+        while refreshing.refresh_all():
+            pass
+        assert "19,500 messages not yet collected" in text(open_dialog(founder))
 
         while collecting.collect(source.pk):
             assert DeadLetterSource.objects.get().trouble == ""

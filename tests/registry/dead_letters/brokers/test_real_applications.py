@@ -113,7 +113,7 @@ def test_spring_kafka_orders_are_redriven_to_the_group_that_failed(incident, url
 
         # The order's digits are a part of the masked address, so the error hides them.
         letter, page = incident.find("A-1042", "No exchange rate for order A-•")
-        assert '"currency": "CHF"' in page and "customer1042@" not in page
+        assert '"currency" : "CHF"' in page and "customer1042@" not in page
         assert "of orders failed in billing" in text(incident.get_plan(letter))
 
         incident.allow(topic="orders")
@@ -146,7 +146,7 @@ def test_celery_tasks_are_redriven_to_the_queue_that_failed(incident, urls, monk
     with servers.run_server(command, log, is_ready=has_failed):
         queues = incident.add_broker(kind="rabbitmq", url=url.replace(f"{login}@", ""), credentials="env:BROKER_TESTS")
         page = incident.pick_queue(queues, place=f"{prefix}.dead", place_kind="classic")
-        assert "put back, and not stored" in page and '"number": "A-1042"' in page and "customer1042@" not in page
+        assert "put back, and not stored" in page and '"A-1042"' in page and "customer1042@" not in page
         assert not incident.source.letters.exists()
 
         settings_url = reverse("source-settings", args=[incident.source.pk])
@@ -155,7 +155,7 @@ def test_celery_tasks_are_redriven_to_the_queue_that_failed(incident, urls, monk
         incident.collect(5)
 
         letter, page = incident.find("A-1042", "shop.charge")
-        assert '"currency": "CHF"' in page
+        assert '"currency" : "CHF"' in page
         for name in ("billing", "shipping"):
             incident.allow(topic=f"{prefix}.{name}", topic_kind="classic")
         plan = incident.get_plan(letter)

@@ -89,7 +89,8 @@ def list_states():
 def check_result(browser, billing, mailer):
     work_until(lambda: list_states() == [("a", "resolved"), ("b", "open"), ("b", "returned")], billing, mailer)
     assert (billing.list_effects(), mailer.list_effects()) == (["a"], ["a", "b"])
-    assert "1 processed 1 failed again" in text(on_call.open_retry(browser))
+    counts = {part.state: part.count for part in on_call.open_retry(browser).context["parts"] if part.count}
+    assert counts == {"processed": 1, "came_back": 1}
 
 
 @pytest.mark.parametrize("kind", ["topic", "fanout", "redis"])
@@ -111,7 +112,8 @@ def test_a_lead_is_proposed_the_recorded_queue(groups, broker, source, topic_kin
     source.letters.update(is_stale=True)
     paul.groups.add(*oncall.groups.all())
     (billing, mailer), browser, queue = groups, sign_in(paul), broker.queues["billing"]
-    assert f"Sends 2 to {queue} Only the consumer of this queue gets them" in on_call.retry(browser)
+    dialog = on_call.retry(browser)
+    assert f"Sends 2 to {queue}" in dialog and "Only the consumer of this queue gets them" in dialog
     check_result(browser, billing, mailer)
 
     billing.failing_ids = set()
