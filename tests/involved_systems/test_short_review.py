@@ -8,7 +8,7 @@ from django.db import IntegrityError
 from registry.access import permissions
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import Trait, list_fields_with
-from registry.models import Environment, Integration, Notice, Organisation, Person, Review, to_version
+from registry.models import Environment, Integration, Notice, Organisation, Person, Review, Revision, to_version
 from registry.services import requirements
 from registry.services.authoring import labels
 from registry.services.live import release_checks, releases
@@ -57,8 +57,14 @@ def live(draft, ann, ada, sign):
     return Integration.objects.get()
 
 
+def load_in_force() -> Revision:
+    revision = Integration.objects.get().in_force
+    assert revision is not None
+    return revision
+
+
 def edit(values):
-    record = Integration.objects.get().in_force.record
+    record = load_in_force().record
     for address, value in values.items():
         record = addresses.replace(record, address, value)
     return documents.dump(record)
@@ -77,16 +83,18 @@ def list_descriptive_addresses(part=DesignRecord, address=""):
 def report_pass(by):
     integration = Integration.objects.get()
     passed = scenario_results.ReportedResult("Provider returns 500", "passed")
-    scenario_results.report(integration, to_version(integration.in_force), [passed], by=by)
+    scenario_results.report(integration, to_version(load_in_force()), [passed], by=by)
 
 
 def observe(author):
     """Return what is served, what the release checks say, who may do what, and who signs the next binding change."""
     integration = Integration.objects.get()
-    base = integration.in_force
-    observed = {}
+    base = load_in_force()
+    observed: dict[object, object] = {}
     for environment in Environment.objects.all():
-        settings = releases.get_in_force(integration, environment).settings
+        release = releases.get_in_force(integration, environment)
+        assert release is not None
+        settings = release.settings
         observed["settings", environment.slug] = {name: settings[name] for name in settings.keys() - RELEASE_NAMES}
         plan = release_checks.plan_publishing(integration, base, environment)
         checks = release_checks.check_plan(plan, is_strict=True, requires_results=True)
@@ -111,7 +119,7 @@ def test_a_short_review_changes_no_setting_check_right_or_signer(live, ann, zoe,
         if has_results:
             report_pass(zoe)
         before = observe(ann)
-        old_value = addresses.get(Integration.objects.get().in_force.record, address)
+        old_value = addresses.get(load_in_force().record, address)
         # A person's own address as the contact must give that person nothing.
         review = submit(ann, **edit({address: zoe.email if "@" in old_value else f"{old_value}x"}))
         sign(review, *review.minimums)
