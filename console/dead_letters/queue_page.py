@@ -19,6 +19,7 @@ from console.dead_letters import (
     queue_causes,
     queue_matches,
     queue_rows,
+    stale_causes,
     statuses,
 )
 from console.dead_letters.letter_filters import LetterFilters
@@ -92,6 +93,12 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     if may_read:
         context |= _describe_matches(request, source)
     if not context.get("table"):
+        if (
+            may_read
+            and refusal is None
+            and (all_causes := stale_causes.lead_to_queue(request, source, context["filters"]))
+        ):
+            return all_causes
         context |= _describe_causes(source)
     # Otherwise this page doesn't ask the broker, so that it opens while the broker is down.
     if "added" in request.GET and may_keep:

@@ -15,7 +15,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
-from console.dead_letters import redrive_route, rereading, search_notes, statuses
+from console.dead_letters import redrive_route, rereading, search_notes, stale_causes, statuses
 from console.dead_letters.forms import parse_rate
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.redrive_progress import NO_REASON
@@ -113,6 +113,8 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
         return redirect(filters.build_url(letter_source))
     if waiting_page := rereading.hold_dialog(request, letter_source, selector, back=filters.build_url(letter_source)):
         return waiting_page
+    if queue_page := stale_causes.lead_to_queue(request, letter_source, filters):
+        return queue_page
     selection = selector.select(letter_source)
     letters = selection.of_state(DeadLetter.State.OPEN).order_by()
     newest_edit = PayloadEdit.objects.filter(letter__in=letters).aggregate(key=Max("pk"))["key"] or 0
