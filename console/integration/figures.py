@@ -67,6 +67,7 @@ def _count_dead_letters(queues: list[QueueState]) -> Figure:
     figure = replace(figure, detail=" · ".join(notes))
     waiting = sum((queue.waiting for queue in queues), Count())
     doubts = [f"{queue.doubt_text}." for queue in queues if queue.doubt]
+    doubts += [f"{queue.place}: {queue.label}." for queue in queues if not queue.doubt and not queue.is_fresh]
     if doubts and not waiting:
         return replace(figure, doubt=" ".join(doubts))
     return replace(figure, value=str(waiting), unit="waiting", doubt="")

@@ -45,6 +45,9 @@ _STUCK_REDRIVES = f"""ARRAY(
     ORDER BY job.id LIMIT {MAX_REDRIVES})"""  # noqa: S608
 _UNENDED_REDRIVES = """(SELECT count(*) FROM registry_redrivejob
     WHERE source_id = source.id AND state NOT IN ('draft', 'finished', 'cancelled'))"""
+_IS_LEDGER_BEHIND = """(
+    SELECT harvested_at FROM registry_deadletter WHERE source_id = source.id AND state = 'open'
+    ORDER BY died_at DESC, id DESC LIMIT 1) > (SELECT at FROM registry_ledgerreading WHERE source_id = source.id)"""
 
 QUEUES = f"""
     SELECT jsonb_build_object(
@@ -61,6 +64,7 @@ QUEUES = f"""
         'published', {_NOT_TAKEN},
         'stuck_redrives', {_STUCK_REDRIVES},
         'unended_redrives', {_UNENDED_REDRIVES},
+        'is_ledger_behind', {_IS_LEDGER_BEHIND},
         'ledger', (SELECT states FROM registry_ledgerreading WHERE source_id = source.id))
     FROM registry_deadlettersource source JOIN registry_broker broker ON broker.id = source.broker_id"""  # noqa: S608
 QUEUE = Sql(QUEUES + " WHERE source.id = {}", "pk", output_field=JSONField())

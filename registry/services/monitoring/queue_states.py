@@ -17,6 +17,8 @@ from registry.support.page_paths import build_path
 Mode = DeadLetterSource.Mode
 COLLECTED_WITHIN = timedelta(minutes=2)
 """Until a collection is this old, the broker's count may include messages that were collected since."""
+FRESH_FOR = timedelta(seconds=90)
+"""A worker looks at each queue every minute. After this time, an empty queue may have filled up unnoticed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +87,10 @@ class QueueState:
         return self.doubt in (Doubt.UNREADABLE, Doubt.NOT_READ_LATELY, Doubt.BEHIND)
 
     @property
+    def is_fresh(self) -> bool:
+        return not self.doubt and (self.read_at is None or self.read_at >= timezone.now() - FRESH_FOR)
+
+    @property
     def needs_attention(self) -> bool:
         return bool(self.waiting or self.remarks)
 
@@ -94,7 +100,7 @@ class QueueState:
             return "attention"
         if self.doubt == Doubt.SWITCHED_OFF:
             return "unset"
-        return "unknown" if self.doubt else "met"
+        return "met" if self.is_fresh else "unknown"
 
     @property
     def waiting_text(self) -> str:
@@ -120,7 +126,9 @@ class QueueState:
             return " · ".join(filter(None, (self.waiting_text, self.doubt.label)))
         if self.waiting:
             return self.waiting_text
-        return self.remarks[0].label if self.remarks else "None waiting"
+        if self.remarks:
+            return self.remarks[0].label
+        return "None waiting" if self.is_fresh else f"Last read at {self.read_at:%H:%M} UTC"
 
     def list_notes(self) -> list[str]:
         """Return all that there is to say besides the waiting messages."""
@@ -154,6 +162,8 @@ def parse(row: Mapping[str, Any]) -> QueueState:
     duplicates = _complete(row["duplicates"], None)
     stored_parked = None if duplicates.is_minimum else ledger.get("parked_by_registry", 0) - duplicates.number
     waiting = _complete(row["open"], ledger.get("open")) + _complete(row["parked"], stored_parked)
+    if row["open"] > MAX_COUNT and row["is_ledger_behind"]:
+        waiting = Count(waiting.number, is_minimum=True)
     uncollected = _count_uncollected(row, now)
     if row["mode"] == Mode.COUNTS:
         waiting = max(waiting, Count(row["depth"] or 0), key=lambda count: count.number)

@@ -167,6 +167,24 @@ def test_a_stopped_worker_is_no_empty_queue(stream, monkeypatch, collected):
     assert set(stream.find_silent("read lately")) == set(PAGES)
 
 
+def test_an_empty_queue_gets_no_green_mark_once_its_reading_is_minutes_old(stream, monkeypatch):
+    stream.work()
+    assert stream.find_empty_claims()
+    stream.fail(15)
+    move_clock(monkeypatch, 3)
+    assert not {"list", "integration", "overview"} & stream.find_empty_claims().keys()
+    assert stream.find_silent("last read at", ("list", "queue", "overview")) == {}
+    assert "None waiting" not in stream.read("queue")
+
+
+def test_a_large_count_is_a_minimum_while_messages_arrive(stream):
+    stream.fail(1_100)
+    stream.work()
+    stream.fail(200)
+    background.collect_all()
+    assert stream.find_silent(f"at least {waiting(1_100)}") == {}
+
+
 def test_a_stopped_broker_is_no_empty_queue(stream):
     stream.fail(15)
     Broker.objects.update(url="redis://127.0.0.1:1/0")

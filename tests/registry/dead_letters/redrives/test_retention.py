@@ -13,7 +13,7 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending, settling
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person, RedriveJob
 from registry.models.dead_letters.letters import select_open_since
-from registry.services.monitoring.promises.queues import QUEUE
+from registry.services.monitoring import queue_states
 from tests import letters as factories
 from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import (
@@ -54,14 +54,14 @@ def fail_again(source: DeadLetterSource, stream: Stream) -> DeadLetter:
 
 
 def count_waiting(source: DeadLetterSource, by: Person) -> list[int]:
-    """Return the numbers of the metric, the inbox, the source's page and the causes."""
+    """Return the numbers of the queue's state, the inbox, the source's page and the causes."""
     ledger.check()
     causes.recount_open()
     DeadLetterSource.objects.update(read_through_at=timezone.now(), open_since=select_open_since())
     assert source.integration
     return [
-        DeadLetterSource.objects.values_list(QUEUE, flat=True).get(pk=source.pk)["waiting"],
-        sum(listed.opened for listed in waiting_sources.select_longest_waiting(by)[:5]),
+        queue_states.load(source).waiting.number,
+        sum(state.waiting.number for _, state in waiting_sources.iter_urgent(by, only_own=False)),
         source.letters.filter(statuses.build_condition("open")).count(),
         sum(source.groups.values_list("open_letters", flat=True)),
     ]
