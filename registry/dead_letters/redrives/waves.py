@@ -178,7 +178,10 @@ def _build_consumer_wait(job: RedriveJob) -> Wait:
 
 
 def build_read_wait(job: RedriveJob) -> Wait:
-    if was_read(job, timezone.now() - MAX_STALL):
+    """Only ask a person if reading has failed or is switched off. A worker that was stopped catches up by itself."""
+    source = DeadLetterSource.objects.select_related("broker").get(pk=job.source_id)
+    can_be_read = not source.trouble and source.reads and source.is_active and source.broker.is_active
+    if can_be_read or was_read(job, timezone.now() - MAX_STALL):
         return WAITING_FOR_READ
     return WAITING_FOR_READ._replace(question=Question.BLOCKED)
 

@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from datetime import timedelta
 
+from django.utils import timezone
 from django.utils.text import capfirst
 
 from registry.design.quantities.plurals import format_count
@@ -38,7 +39,10 @@ def read_symptoms(keys: Collection[str], watch: DisruptionWatch) -> list[Symptom
 def _build_symptom(source: DeadLetterSource, arrived_count: int) -> Symptom:
     queue = queue_states.parse(vars(source)["queue"])
     arrival = f"{format_count(arrived_count, 'dead letter')} arrived."
-    notes = [queue.waiting_text, *queue.list_notes()]
+    sentences = [arrival, *(f"{capfirst(note)}." for note in [queue.waiting_text, *queue.list_notes()] if note)]
+    if queue.remarks:
+        # E-mails are sent in batches, and someone may decide meanwhile.
+        sentences.append(f"As of {timezone.now():%H:%M} UTC.")
     state = State.UNCLEAR
     if arrived_count:
         state = State.FAILING
@@ -53,7 +57,7 @@ def _build_symptom(source: DeadLetterSource, arrived_count: int) -> Symptom:
         group_name=source.place,
         name=f"{source.owner.name}, {source.place}",
         problem=arrival,
-        latest_problem=" ".join([arrival, *(f"{capfirst(note)}." for note in notes if note)]),
+        latest_problem=" ".join(sentences),
         page=build_path("source", source.pk),
         integration=source.integration,
         team_slug=source.team.slug if source.team else "",

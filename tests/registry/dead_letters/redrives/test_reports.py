@@ -1,10 +1,14 @@
 """Whoever starts a redrive is told its result once, and whenever it needs a person."""
 
+from datetime import timedelta
+
+import pytest
 from django.urls import reverse
+from django.utils import timezone
 
 from registry.brokers import BrokerMessage
 from registry.dead_letters.redrives import waves
-from registry.models import Event, Notice, OutboxMessage, Person
+from registry.models import DeadLetterSource, Event, Notice, OutboxMessage, Person
 from registry.services.audit import chat_messages
 from tests import letters
 from tests.console.browsing import form, sign_in, text
@@ -54,6 +58,13 @@ def test_redrive_that_pauses_itself_says_so(source, start_redrive):
     letters.collect(source, BrokerMessage("900", b"secret"))
     run_cycles(job)
     assert list_reports() == ["It has paused itself. Is the cause fixed? Messages: 1 failed again, 1 not sent."]
+
+
+@pytest.mark.parametrize(("trouble", "question"), [("", ""), ("Redis is not responding", "blocked")])
+def test_a_worker_that_was_only_stopped_asks_nobody_about_the_broker(source, start_redrive, trouble, question):
+    job = start_redrive(letters.create_letter(source))
+    DeadLetterSource.objects.update(read_through_at=timezone.now() - timedelta(hours=1), trouble=trouble)
+    assert waves.build_read_wait(job).question == question
 
 
 def test_only_a_broker_that_keeps_failing_needs_a_person(source, start_redrive):
