@@ -120,7 +120,10 @@ def shorten_id(text: str) -> str:
 def _choose_details(messages: ReadLetters, key_paths: list[str]) -> dict[str, str]:
     """Return the names of fields that differ between the messages, by their paths. Those with few values come first."""
     shared_fields = list_shared_fields(messages)
-    names = {field.path: field.title for field in shared_fields if not field.is_common}
+    body_paths = {path for message in messages.values() for path in message.body_paths}
+    varied_fields = [field for field in shared_fields if not field.is_common]
+    # The headers of a framework differ by times and counts, which say nothing about the message.
+    names = {field.path: field.title for field in varied_fields if field.path in body_paths or not body_paths}
     common_paths = {field.path for field in shared_fields if field.is_common}
     key_path = key_paths[0] if key_paths else ""
     for message in messages.values():

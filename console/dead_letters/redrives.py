@@ -2,12 +2,14 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import timedelta
 from http import HTTPStatus
 from typing import Any
 
 from django.db.models import Exists, OuterRef
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
+from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
@@ -36,6 +38,7 @@ from registry.support.shortening import shorten
 MAX_ACTIVE = 50
 MAX_NAMES = 6
 ITEMS_PER_PAGE = 25
+USUAL_PREPARATION = timedelta(minutes=1)
 EDITED = "edited"
 OTHER_FILTERS = {
     EDITED: "Edited",
@@ -142,6 +145,8 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "headline": redrive_progress.build_headline(job, progress),
         "has_few_failures": 0 < 2 * (progress.came_back + progress.refused) < progress.total,
         "shows_items": bool(request.GET.get("cursor") or show or progress.uncertain or not progress.total),
+        "is_preparing_long": job.state == RedriveJob.State.SELECTING
+        and timezone.now() - job.requested_at > USUAL_PREPARATION,
         "batch": redrive_progress.describe_batch(job, progress),
         "stops": redrive_route.trace_route(job, progress),
         "is_over": is_over,

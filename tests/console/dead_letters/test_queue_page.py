@@ -53,8 +53,8 @@ def test_a_row_has_its_cause_or_else_what_differs_within_the_cause(queue, newest
     assert read_texts(page, ".queue-rows thead th") == ["order", "Cause", "Failed"]
     assert read_texts(page, ".queue-rows tbody tr")[0].startswith("SO-4105 ValueError")
     page = queue.open(select(page, ".causes .row-link")[0]["href"])
-    assert read_texts(page, ".queue-rows thead th") == ["order", "schema (header)", "country", "Failed"]
-    assert read_texts(page, ".queue-rows tbody tr")[0].startswith("SO-4103 0 DE")
+    assert read_texts(page, ".queue-rows thead th") == ["order", "country", "ref", "Failed"]
+    assert read_texts(page, ".queue-rows tbody tr")[0].startswith("SO-4103 DE")
 
 
 def test_the_other_causes_stay_in_sight_with_their_counts(queue, newest):

@@ -71,6 +71,15 @@ def test_the_dialog_has_one_button_with_the_count_and_marks_a_cause_that_still_o
     assert [" ".join(button.get_text().split()) for button in select(dialog, "#retry .is-main")] == [
         "Redrive 3 messages"
     ]
-    assert "still fail" in text(dialog)
+    assert "Is the cause fixed?" in text(dialog)
     monkeypatch.setattr("registry.dead_letters.redrives.round_trip.STILL_FAILING", timedelta(0))
-    assert "still fail" not in text(queue.open_dialog())
+    assert "Is the cause fixed?" not in text(queue.open_dialog())
+
+
+def test_a_redrive_that_no_worker_prepares_asks_for_the_worker(queue):
+    queue.allow()
+    queue.fail({"body": "{}"})
+    page = queue.press(queue.open_dialog(), "retry", act="send")
+    assert "Is the worker running?" not in text(page)
+    RedriveJob.objects.update(requested_at=timezone.now() - timedelta(minutes=2))
+    assert "Is the worker running?" in text(queue.browser.get(page.wsgi_request.path))

@@ -117,7 +117,8 @@ def test_spring_kafka_orders_are_redriven_to_the_group_that_failed(incident, url
         assert "of orders failed in billing" in text(incident.get_plan(letter))
 
         incident.allow(topic="orders")
-        assert "3 to orders shipping gets 3 messages again" in text(incident.get_plan(letter))
+        plan = incident.get_plan(letter)
+        assert "3 to orders" in text(plan) and "shipping gets 3 messages again" in text(plan)
         incident.allow(origin="orders", consumer="billing", topic="orders-billing-retry")
         plan = incident.get_plan(letter)
         assert "3 to orders-billing-retry" in text(plan) and "Only the consumer that failed" in text(plan)
@@ -159,7 +160,7 @@ def test_celery_tasks_are_redriven_to_the_queue_that_failed(incident, urls, monk
         for name in ("billing", "shipping"):
             incident.allow(topic=f"{prefix}.{name}", topic_kind="classic")
         plan = incident.get_plan(letter)
-        assert f"3 to {prefix}.billing Only the consumer of this queue" in text(plan)
+        assert f"3 to {prefix}.billing" in text(plan) and "Only the consumer of this queue" in text(plan)
 
         (tmp_path / "repaired").touch()
         incident.redrive(plan)
