@@ -6,6 +6,7 @@ from typing import Any
 from ..note_markup import list_link_targets
 from ..record import DesignRecord, pointers
 from ..record.base import Part, Trait, list_fields_with
+from ..record.field_names import rename_labels
 from .changes import Change, compare
 from .files import judge_files
 
@@ -36,11 +37,11 @@ def name_binding_change(before: DesignRecord, after: DesignRecord, *, frees_desc
 def _name_first_binding(changes: list[Change], *, frees_descriptive: bool) -> str:
     names = []
     for change in changes:
-        spec = change.spec
+        spec, label = change.spec, rename_labels(change.label)
         if spec is None or not (spec.is_wording or (frees_descriptive and spec.is_descriptive)):
-            names.append(f"“{change.label}”")
+            names.append(f"“{label}”")
         elif not spec.has_free_address and list_links(change.before or "") != list_links(change.after or ""):
-            names.append(f"a link in “{change.label}”")
+            names.append(f"a link in “{label}”")
     if not names:
         return "the order of a list has changed"
     first, *others = dict.fromkeys(names)

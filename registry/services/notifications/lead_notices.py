@@ -4,6 +4,7 @@ from collections.abc import Collection
 
 from registry.access import scoping
 from registry.design.diff import Verdict, compare
+from registry.design.record.field_names import rename_labels
 from registry.models import IndexedSystem, Person, Review, System
 from registry.services import briefings, signing_teams
 from registry.services.notifications import sign_requests
@@ -52,7 +53,8 @@ def notify_new_address(review: Review) -> None:
     lines = []
     for change in compare(base.record, review.record):
         if change.spec and change.spec.has_free_address:
-            lines.append(f"{change.label}: {change.after or 'not stated'} (before: {change.before or 'not stated'})")
+            new, old = change.after or "not stated", change.before or "not stated"
+            lines.append(f"{rename_labels(change.label)}: {new} (before: {old})")
     text = briefings.join_paragraphs(
         f"{review.submitted_by.name} changes a contact or a dashboard. Only an approver is asked to sign.",
         sign_requests.format_list("Changes:", lines, len(lines)),

@@ -75,6 +75,7 @@ def test_of_all_fields_only_the_listed_ones_describe_and_nothing_follows_from_th
             {"overview.criticality": "low", "sla.support_hours": "Never"},
             "“Overview › Criticality” and 1 more have changed",
         ),
+        ({"contracts.0.policy.timeouts.read_ms": 1_234}, "“Contracts › payments-api › Read timeout” has changed"),
         ({}, "no text of the record has changed"),
     ],
     ids=str,
