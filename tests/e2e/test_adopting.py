@@ -51,7 +51,7 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
     use("link", "Differences from designs")
     use("link", "Without a design")
     expect(page.locator("[name=selected]")).to_have_count(23)
-    check_url = page.get_by_role("link", name="Check order to mail").get_attribute("href")
+    check_url = page.get_by_role("link", name="Details order to mail").get_attribute("href")
     other_page = context.new_page()
     assert list_layout_problems(other_page, page.url, "adopting") == {}
     assert list_layout_problems(other_page, live_server.url + check_url, "observed-calls") == {}

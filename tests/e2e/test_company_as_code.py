@@ -38,7 +38,8 @@ def sign_in_at_acme(page: Page, username: str, path: str) -> None:
 
 
 def issue_personal_token(page: Page) -> str:
-    form = page.get_by_role("region", name="New personal token")
+    page.get_by_text("New personal token").click()
+    form = page.locator("#personal")
     form.get_by_label("Read only").uncheck()
     form.get_by_label("Name").fill("Set-up")
     form.get_by_role("button").click()

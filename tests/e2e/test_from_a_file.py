@@ -21,6 +21,8 @@ Violations = Callable[[Page], list[str]]
 def upload_file(page: Page, path: Path, start: str = "/") -> None:
     """Upload a file, starting at the home page or a draft, and wait for its preview."""
     page.goto(start)
+    if start != "/":
+        page.locator(".page-head summary", has_text="More").click()
     page.get_by_role("link", name="New integration" if start == "/" else "Import a file").click()
     page.get_by_label("File", exact=True).set_input_files(path)
     page.get_by_role("button", name="Continue" if start == "/" else "Preview import").click()

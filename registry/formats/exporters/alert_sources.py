@@ -3,6 +3,7 @@
 import re
 from dataclasses import dataclass
 
+from registry.design.alerts.listing import Alert
 from registry.design.alerts.routes import CHANNELS, plan_alerts
 from registry.design.alerts.signals import CUSTOM, SIGNALS
 from registry.design.record import DesignRecord
@@ -22,7 +23,7 @@ def find_alert_sources(record: DesignRecord) -> AlertSources:
     if not name:
         return AlertSources()
     named_channels = {channel for channel, label in CHANNELS.items() if channel in name or label.lower() in name}
-    alerts = []
+    alerts: list[Alert] = []
     for route in plan_alerts(record, slug="").routes:
         if not named_channels or route.channel in named_channels:
             alerts += route.alerts
