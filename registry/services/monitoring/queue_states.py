@@ -240,13 +240,13 @@ def _list_redrive_remarks(row: Mapping[str, Any]) -> list[Remark]:
             label, predicate = "Redrive awaits approval", "awaits approval"
         else:
             label, predicate = "Redrive needs an answer", "needs an answer"
-        held = _complete(job["held"], stored_count)
+        held_count = _complete(job["held"], stored_count)
         text = f"Redrive {job['id']} {predicate}"
-        if held:
-            text += f" and holds {held.name('message')}"
+        if held_count:
+            text += f" and holds {held_count.name('message')}"
         question = str(RedriveJob.Question(job["question"]).label) if job["question"] else ""
         path = build_path("redrive", job["id"])
-        remarks.append(Remark(label=label, text=text, detail=question, path=path, count=held, is_redrive=True))
+        remarks.append(Remark(label=label, text=text, detail=question, path=path, count=held_count, is_redrive=True))
     return remarks
 
 
