@@ -16,7 +16,9 @@ pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 def open_demo_queue(live_server, context, queue, width=1366):
     queue.configure(masked=demo_letters.load_config()["masked"])
     queue.allow()
-    queue.fail(*(dict(letter.fields) for letter in demo_letters.generate_letters(timezone.now())))
+    origin = {"x-registry-topic": queue.topic, "x-registry-group": "shipping"}
+    entries = [dict(letter.fields) for letter in demo_letters.generate_letters(timezone.now())]
+    queue.fail(*({name: origin.get(name, value) for name, value in entry.items()} for entry in entries))
     page = context.new_page()
     page.set_viewport_size({"width": width, "height": 768})
     open_as(page, live_server.url, queue.person)
@@ -30,11 +32,16 @@ def test_causes_a_dozen_messages_and_a_body_are_on_the_first_screen(live_server,
     expect(page.locator(".causes li").last).to_be_in_viewport(ratio=1)
     expect(page.locator(".queue-rows tbody tr").nth(11)).to_be_in_viewport(ratio=1)
     expect(page.locator("#message .letter-body")).to_be_in_viewport(ratio=0.9)
+    page.locator(".causes .row-link").first.click()
+    page.get_by_role("link", name=re.compile(r"Redrive \d+…")).click()
+    expect(page.get_by_role("button", name="Redrive")).to_be_in_viewport(ratio=1)
     url = f"{live_server.url}{queue.url}?search=tenantId!=53*,nordic&cards=1"
     queue.open(search="tenantId!=53*,nordic")
     page.goto(url)
     page.get_by_role("link", name=re.compile(r"Redrive \d+…")).click()
-    expect(page.get_by_role("button", name="Redrive")).to_be_in_viewport(ratio=1)
+    # The button follows all warnings, so the search's own pushes it down.
+    expect(page.get_by_text("excluded nothing")).to_be_in_viewport(ratio=1)
+    expect(page.locator("#plan .rows > li").last).to_be_in_viewport(ratio=1)
     assert list_layout_problems(page, url, "queue") == {}
 
 

@@ -51,7 +51,7 @@ def test_planned_users_are_listed_apart_from_live_ones(company, ann):
     assert browser.get("/systems/beta/down/").context["planned"] == []
     company.draft("first", NEW)
     company.submit("second", NEW)
-    assert "Who needs it Only planned" in text(browser.get("/systems/gamma/"))
+    assert "Dependencies Only planned" in text(browser.get("/systems/gamma/"))
     assert "Live integrations depend on it" in text(browser.get("/systems/beta/"))
     assert "still takes part" in text(browser.get("/systems/alpha/"))
     company.approve("third", NEW)
@@ -93,7 +93,7 @@ def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monke
     assert "URL is still live in Staging" in text(browser.get("/systems/beta/down/?environment=staging"))
     company.promote("first")
     system, downtime = read_pages()
-    assert "Who needs it It was replaced" in system and "Nothing that is live" not in downtime
+    assert "Dependencies It was replaced" in system and "Nothing that is live" not in downtime
     assert f"this system's URL is still live in Production: {url}" in downtime
     assert "URL is still live in" in text(browser.get("/landscape/?system=beta"))
     company.draft("second", Design("beta", "delta", "internal"))

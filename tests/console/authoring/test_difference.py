@@ -36,7 +36,11 @@ def by_ann(client: Client, ann: Person) -> Client:
 
 
 def list_changes(page: Any) -> list[str]:
-    return [read_text(change) for change in parse(page.content).select(".change-text")]
+    changes = []
+    for row in parse(page.content).select(".listed-change"):
+        values = " ".join(read_text(cell) for cell in row.select("td:not(.change-effect)"))
+        changes.append(f"{read_text(row.th)}: {values}")
+    return changes
 
 
 def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Client) -> None:
@@ -80,7 +84,7 @@ def test_formatting_only_difference_is_shown(approved: Integration, ann: Person,
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     page = text(by_ann.get("/integrations/other/diff/?from=0.1&to=0.2"))
     assert "1 change" in page
-    assert "Request example : changed" in page
+    assert "Request example changed" in page
 
 
 def test_identical_versions_show_no_differences(approved: Integration, by_ann: Client) -> None:

@@ -24,6 +24,7 @@ WITHOUT_EVENTS = {
     "mail_batches.py",
     "open_requests.py",
     "proposing.py",
+    "queue_counts.py",
     "recipients.py",
 }
 """Modules that only refer to the events of others, or that name kinds of notices or fields."""
