@@ -23,6 +23,7 @@ _SHOWN_ELSEWHERE = re.compile(
     r"overview\.(project|type|criticality|links.*)|(parties|topics)\.\*|parties\.\*\.(role|system)|(attachments|answers).*"
     r"|notes\.\*\.(title|section|about)|events\.\*\.(name|webhook|published_by|consumed_by)"
     r"|contracts\.\*\.(through|protocol_name|definition\.written_by)"
+    r"|topics\.\*\.(producer|consumer_groups|dead_letter)|saga\.(orchestrator|steps\.\*\.service)"
     r"|contracts\.\*\.(name|protocol|consumer|provider|operations\.\*\.(name|method|path)|definition\.frames\.\*\.\w*name)"
 )
 """What the header, the contents or other chapters show too."""
