@@ -6,6 +6,8 @@ import re
 from registry.models import Integration
 from tests.overviews.company import SYSTEMS
 
+PLANNED_FLOW = re.compile(r'<p class="flow">(?:(?!</p>).)*>planned</span>\s*</p>', re.DOTALL)
+
 
 def read_section(page, name):
     section = re.search(rf'<section[^>]*aria-labelledby="{name}".*?</section>', page, re.DOTALL)
@@ -19,7 +21,8 @@ def read_links(page, name, prefix="/integrations/"):
 def read_live(page, name, prefix="/systems/", saying=""):
     """Return where the boxes or rows of a section lead, without those that are marked as planned."""
     slugs = set()
-    for entry in re.split(r"<(?:li|tr)\b", read_section(page, name)):
+    section = PLANNED_FLOW.sub("", read_section(page, name))
+    for entry in re.split(r"<(?:li|tr)\b", section):
         if "is-planned" not in entry and re.search(saying, entry):
             slugs.update(re.findall(rf'href="{prefix}([\w-]+)', entry))
     return slugs
