@@ -1,7 +1,8 @@
-"""Adds what the schema of an event doesn't state, and its author has answered: its topic and its envelope."""
+"""Adds what a file doesn't state about its events, and a person has answered: their topic and their envelope."""
 
 from typing import Any
 
+from registry.design.record import DesignRecord
 from registry.formats.importers import Sides
 from registry.formats.importers.coercion import to_line
 
@@ -12,11 +13,28 @@ def lacks_topic(document: Values) -> bool:
     return bool(document.get("events")) and not document.get("topics")
 
 
-def apply(document: Values, topic: str, envelope: str, sides: Sides) -> Values:
-    if not lacks_topic(document):
+def list_open_envelopes(document: Values, draft: DesignRecord | None) -> list[str]:
+    """Return the names of the events whose envelope is asked for. Those of the draft keep theirs."""
+    known_names = {event.name for event in draft.events} if draft else set()
+    open_events = [event for event in document.get("events", []) if "envelope" not in event]
+    return [event.get("name", "") for event in open_events if event.get("name") not in known_names]
+
+
+def add_envelope(document: Values, envelope: str, draft: DesignRecord | None) -> Values:
+    open_names = list_open_envelopes(document, draft)
+    if not envelope or not open_names:
         return document
-    answers = {"envelope": envelope} if envelope else {}
-    if name := to_line(topic):
-        answers["topic"] = name
-        document = document | {"topics": [{"name": name, "producer": sides.provider or None}]}
-    return document | {"events": [event | answers for event in document["events"]]}
+    events = []
+    for event in document["events"]:
+        events.append(event | {"envelope": envelope} if event.get("name", "") in open_names else event)
+    return document | {"events": events}
+
+
+def add_topic(document: Values, topic: str, sides: Sides) -> Values:
+    name = to_line(topic)
+    if not name or not lacks_topic(document):
+        return document
+    return document | {
+        "topics": [{"name": name, "producer": sides.provider or None}],
+        "events": [event | {"topic": name} for event in document["events"]],
+    }

@@ -115,6 +115,11 @@ class Preview:
         return bool(self.parsed.descriptions) and event_answers.lacks_topic(self.parsed.document)
 
     @property
+    def open_envelopes(self) -> list[str]:
+        """The events for which the preview asks whether they are CloudEvents."""
+        return event_answers.list_open_envelopes(self.parsed.document, self.before) if self.parsed.descriptions else []
+
+    @property
     def has_one_contract(self) -> bool:
         return matching.has_one_contract(self.parsed.document)
 
@@ -146,10 +151,10 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
     """
     before = draft.record if draft else None
     effective = answers
-    parsed = _read(upload, Answers(format=answers.format) if is_first else answers, before)
+    parsed = _read(upload, Answers(format=answers.format) if is_first else answers)
     if draft and is_first and parsed.format == "graphql":
         effective = replace(effective, only=graphql_ticks.recall_ticks(draft, parsed))
-        parsed = _read(upload, effective, before) if effective.only else parsed
+        parsed = _read(upload, effective) if effective.only else parsed
     guessed = importers.guess_sides(parsed)
     document = parsed.document
     if guessed is not None:
@@ -160,11 +165,12 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
         systems = matching.load_systems(effective.consumer, effective.provider)
         affects_event_names = effective.sides != guessed or any(system.get("contact") for system in systems.values())
         if (parsed.format == "asyncapi" or "events" in document) and affects_event_names:
-            parsed = _read(upload, effective, before, systems)
+            parsed = _read(upload, effective, systems)
             guessed = importers.guess_sides(parsed) or guessed
         document = importers.apply_sides(parsed.document, guessed, effective.sides, systems, guesses_groups=False)
         repeated_imports.drop_catalog_details(document, before, systems)
-        document = event_answers.apply(document, effective.topic, effective.envelope, effective.sides)
+        document = event_answers.add_topic(document, effective.topic, effective.sides)
+        document = event_answers.add_envelope(document, effective.envelope, before)
     if is_first:
         effective = _propose_answers(effective, parsed, document, before)
     overruling = Overruling(effective, parsed)
@@ -257,12 +263,7 @@ def build_split_previews(preview: Preview) -> list[Preview]:
     return previews
 
 
-def _read(
-    upload: Upload,
-    answers: Answers,
-    before: DesignRecord | None,
-    systems: Mapping[str, Mapping[str, str]] | None = None,
-) -> ImportResult:
+def _read(upload: Upload, answers: Answers, systems: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
     contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.sides.own, answers.sides.other)]
     emails = re.findall(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", " ".join(contacts))
     domain = next((owner for email in emails if (owner := importers.guess_domain(email, []))), "")
@@ -271,7 +272,7 @@ def _read(
     options = ImportOptions(only=only, without=answers.without, main=answers.main, sides=sides, domain=domain)
     options = replace(options, ticked_lines=answers.ticked_lines)
     parsed = uploads.read(bytes(upload.content), upload.filename, answers.format or upload.format, options)
-    return keep_stated_values(parsed, [event.name for event in before.events] if before else ())
+    return keep_stated_values(parsed)
 
 
 def _asks_for_purpose(parsed: ImportResult) -> bool:

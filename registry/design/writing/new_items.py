@@ -32,8 +32,8 @@ def start_contract(record: DesignRecord, slug: str, protocol: str) -> dict[str, 
 
 
 def start_event(record: DesignRecord) -> dict[str, Any]:
-    """The roles of two parties say who publishes. Messages are plain until CloudEvents is chosen for one of them."""
-    event: dict[str, Any] = {"envelope": "none"}
+    """The roles of two parties say who publishes. Only a person says that an event has no envelope."""
+    event: dict[str, Any] = {}
     if record.events and record.events[-1].envelope == "cloudevents":
         event["envelope"] = "cloudevents"
     provider, consumer = find_system(record, "provider"), find_system(record, "consumer")

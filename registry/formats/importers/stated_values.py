@@ -5,7 +5,7 @@ Existing programs rely on those values, so they are only removed for people.
 
 import copy
 import json
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -13,50 +13,84 @@ from registry.design.definitions import schemas
 
 from .base import ImportResult, Note
 from .coercion import as_dict
+from .descriptions.cloudevents import has_known_envelope
+from .system_guesses import ONE_SIDED_FORMATS
 
 Values = dict[str, Any]
 _DROPPED_FIELDS = (".type", ".source", ".example", ".consumer_groups")
+UNUSED_SCHEME = "No operation requires this scheme, so the contract states no authentication."
 
 
-def keep_stated_values(parsed: ImportResult, known_events: Collection[str | None] = ()) -> ImportResult:
-    """`known_events` are the names of the draft's events, which keep their envelope."""
-    if parsed.format == "event" and "events" in parsed.document:
-        # The subject of one CloudEvent is a sample, which its example keeps.
-        events = [event | {"subject": None} for event in parsed.document["events"]]
-        parsed = replace(parsed, document=parsed.document | {"events": events})
-    if not parsed.descriptions:
+def keep_stated_values(parsed: ImportResult) -> ImportResult:
+    """An event only keeps an envelope that the file states."""
+    if parsed.format not in ONE_SIDED_FORMATS:
         return parsed
     document = copy.deepcopy(parsed.document)
     guessed = {note.target_pointer for note in parsed.understood if note.kind == "guessed"}
+    taken = {note.target_pointer for note in parsed.understood if note.kind == "taken"}
     for contract in document.get("contracts", []):
         for row in contract.get("errors", []):
             # A description lists the provider's errors, but not what a consumer does after them.
             row.pop("action", None)
+        if f"contracts[{contract.get('name')}].authentication" in guessed:
+            contract.pop("authentication", None)
+        has_socket = any(row.get("url", "").startswith("ws") for row in contract.get("base_urls", []))
+        if f"contracts[{contract.get('name')}].protocol" in guessed and not has_socket:
+            contract.pop("protocol", None)
+    message_names = _list_message_names(parsed)
     for event in document.get("events", []):
-        _keep_stated_event(event, guessed)
-        if "type" not in event and event.get("name") not in known_events:
-            event.setdefault("envelope", "none")
+        _keep_stated_event(event, guessed, taken, is_message=event.get("name") in message_names)
     for topic in document.get("topics", []):
         if f"topics[{topic.get('name')}].consumer_groups" in guessed:
             # The empty list still says that the described system reads this topic.
             topic["consumer_groups"] = []
-    return replace(parsed, document=document, understood=tuple(_iter_remaining_notes(parsed.understood)))
+    notes = list(_iter_remaining_notes(parsed.understood))
+    return replace(
+        parsed,
+        document=document,
+        understood=tuple(note for note in notes if note.kind != "left"),
+        left_out=(*parsed.left_out, *(note for note in notes if note.kind == "left")),
+    )
 
 
-def _iter_remaining_notes(notes: Iterable[Note]) -> Iterator[Note]:
+def _list_message_names(parsed: ImportResult) -> set[str]:
+    """Return the events that an AsyncAPI file describes. The others come from a schema or a sample."""
+    names: set[str] = set()
+    for description in parsed.descriptions:
+        if description.format == "asyncapi":
+            names.update(event.get("name") for event in description.document.get("events", []))
+    return names
+
+
+def _iter_remaining_notes(notes: Collection[Note]) -> Iterator[Note]:
     for note in notes:
         pointer = note.target_pointer
         is_dropped = pointer.startswith(("events[", "topics[")) and pointer.endswith(_DROPPED_FIELDS)
-        if note.kind == "guessed" and ".errors[" in pointer:
+        if note.kind != "guessed":
+            yield replace(note, text="The file's example.") if is_dropped and pointer.endswith(".example") else note
+        elif ".errors[" in pointer:
             yield replace(note, kind="taken", text="A row of the error table. You choose its action in the draft.")
-        elif note.kind != "guessed" or not is_dropped:
+        elif pointer.endswith("].authentication"):
+            yield replace(note, kind="left", text=UNUSED_SCHEME)
+        elif pointer.endswith("].protocol"):
+            yield replace(note, kind="left", text="Messages over HTTP: check the contract's protocol in the draft.")
+        elif not is_dropped:
             yield note
 
 
-def _keep_stated_event(event: Values, guessed: Collection[str]) -> None:
-    dropped = [name for name in ("type", "source", "example") if f"events[{event.get('name')}].{name}" in guessed]
-    for name in dropped:
-        event.pop(name, None)
+def _keep_stated_event(event: Values, guessed: Collection[str], taken: Collection[str], *, is_message: bool) -> None:
+    pointer = f"events[{event.get('name')}]"
     example = as_dict(schemas.read(event.get("example", "{}")).value)
-    if dropped and "specversion" in example:
-        event["example"] = json.dumps(example.get("data"), indent=2, ensure_ascii=False)
+    if f"{pointer}.example" in taken and has_known_envelope(event) and "data" in example:
+        # The importer has wrapped the file's example in an envelope, with an ID and a time of its own.
+        event["example"] = json.dumps(example["data"], indent=2, ensure_ascii=False)
+    for name in ("type", "source", "example"):
+        if f"{pointer}.{name}" in guessed:
+            event.pop(name, None)
+    is_sample = not is_message and "data_schema" not in event
+    if is_sample:
+        # The subject of one CloudEvent is a sample, which its example keeps.
+        event.pop("subject", None)
+    # The importers write "none" wherever a message shows no sign of CloudEvents.
+    if event.pop("envelope", None) is None and (is_message or is_sample):
+        event["envelope"] = "cloudevents"

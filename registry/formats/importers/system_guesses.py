@@ -64,7 +64,7 @@ def _update_contract(contract: Values, guessed: Sides, sides: Sides, *, is_swapp
     """Set the sides of a contract. The file describes the provider, but for a WebSocket it can describe either side."""
     updated_contract = dict(contract)
     role: Role = "consumer" if contract.get("consumer") == guessed.own and guessed.own else "provider"
-    if contract.get("protocol") == "websocket" and is_swapped:
+    if "frames" in contract.get("definition", {}) and is_swapped:
         role = OPPOSITE[role]
         frames = [
             frame | {"sent_by": OPPOSITE[frame["sent_by"]]}

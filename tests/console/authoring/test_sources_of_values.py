@@ -31,7 +31,7 @@ DERIVATIONS = {
     "contracts.*.name": "the slug and the protocol",
     "contracts.*.operations.*.name": "the method and the path",
     "contracts.*.base_urls.*.environment": "the field's label, or the server's name",
-    "events.*.envelope": "plain, until CloudEvents is chosen",
+    "events.*.envelope": "the CloudEvents of the file, or of the event above",
 }
 FROM_FILES = {
     r".*\.(rto|rpo|retention|rotation_period|window|lasting|\w+_ms)": "a time of the file, in the field's unit",

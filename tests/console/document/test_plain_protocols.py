@@ -42,10 +42,13 @@ def repair(client, label):
 
 
 @pytest.mark.slow
-def test_events_are_plain_until_cloudevents_is_chosen(catalog, ann):
+def test_an_event_is_only_plain_if_a_person_says_so(catalog, ann):
     client = start(ann, "events")
     run_command(client, "add", "events", "first")
     OpenBlock(ann, "events[first]").save({"events.0.topic": "orders"})
+    assert load_revision().record.events[0].envelope is None
+    assert {finding.path for finding in list_errors()} == {"events[first].type", "events[first].source"}
+    OpenBlock(ann, "events[first]").save({"events.0.type": "none"})
     assert list_errors() == []
     for line in (CLOUD_EVENT, "third"):
         run_command(client, "add", "events", line)

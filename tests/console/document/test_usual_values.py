@@ -170,6 +170,7 @@ def test_another_company_gets_none_of_our_error_codes(client):
 def test_a_topics_name_is_typed_once(catalog, ann):
     client = start(ann, "events")
     run_command(client, "add", "events", "stock.reserved")
+    OpenBlock(ann, "events[stock.reserved]").save({"events.0.type": "none"})
     insert_usual(client, "events[stock.reserved]")
     insert_usual(client, "ordering")
     record = load_revision().record

@@ -396,7 +396,7 @@ def test_a_schema_by_itself_becomes_an_event_with_both_sides(browser: Client) ->
     document = get_current_draft("returns-to-stock").document
     [event] = document["events"]
     assert (event["published_by"], event["consumed_by"]) == ("returns-desk", ["stock"])
-    assert (event["envelope"], event.get("type"), event.get("source")) == ("none", None, None)
+    assert (event.get("envelope"), event.get("type"), event.get("source")) == (None, None, None)
 
 
 def test_described_system_is_the_consumer_of_its_webhooks(browser: Client) -> None:
