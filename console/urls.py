@@ -379,6 +379,7 @@ urlpatterns = [
     protected_path("systems/<plain:slug>/apis/deprecate/", provider_apis.deprecate, "system-api-deprecate"),
     protected_path("change-sets/", change_set_pages.change_sets, "change-sets"),
     protected_path("change-sets/new/", change_set_starts.new, "change-set-new"),
+    protected_path("change-sets/drafts/", change_set_starts.start_from_drafts, "change-set-drafts"),
     protected_path("change-sets/<int:key>/", change_set_pages.change_set, "change-set"),
     protected_path("change-sets/<int:key>/progress/", change_set_pages.progress, "change-set-progress"),
     protected_path("change-sets/<int:key>/sign/", change_set_pages.sign, "change-set-sign"),

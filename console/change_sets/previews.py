@@ -11,7 +11,9 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.accounts import single_sign_on
+from console.change_sets import blanks
 from console.current_user import get_user
+from console.document.links import build_field_url
 from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, FlagField, NumberListField, TextField
 from console.requests import PageRequest
@@ -122,6 +124,12 @@ class Row:
         unshown.subtract(cell.to_line() for cell in changed_cells)
         return tuple(line for line in self.summary.lines if unshown[_shorten_label(line)] > 0)
 
+    @property
+    def errors(self) -> list[tuple[dict[str, str], str]]:
+        """The first errors of a draft, each with the address at which it is fixed."""
+        errors = self.entry.preview.get("errors", ())
+        return [(error, build_field_url(self.entry.integration, error["path"])) for error in errors]
+
 
 def _shorten_label(line: Line) -> Line:
     return Line(line.label.rpartition(SEPARATOR)[2], line.before, line.after)
@@ -135,7 +143,7 @@ def find_change_set(request: PageRequest, key: int) -> ChangeSet:
 def check(request: PageRequest, key: int) -> HttpResponse:
     change_set = find_change_set(request, key)
     try:
-        previews.correct(change_set, _save_form(request, change_set), by=get_user(request))
+        _check_new_values(request, change_set, is_asked_for=True)
     except DomainError as error:
         return render_preview(request, change_set, error)
     return redirect("change-set", key)
@@ -192,13 +200,19 @@ def discard(request: PageRequest, key: int) -> HttpResponse:
     return redirect("change-sets")
 
 
-def _check_new_values(request: PageRequest, change_set: ChangeSet) -> bool:
+def _check_new_values(request: PageRequest, change_set: ChangeSet, *, is_asked_for: bool = False) -> bool:
     """Return whether values were typed that the preview hadn't checked."""
     texts = _save_form(request, change_set)
-    if texts:
+    answers = {}
+    if change_set.submits_drafts:
+        answers = blanks.read_entry_answers(change_set.entries.all(), request.POST)
+    if answers:
+        previews.fill_blanks(change_set, answers, by=get_user(request))
+    elif texts or is_asked_for:
         previews.correct(change_set, texts, by=get_user(request))
+    if (texts or answers) and not is_asked_for:
         messages.info(request, "Nothing is sent yet, because values have changed. Read the new preview first.")
-    return bool(texts)
+    return bool(texts or answers)
 
 
 def _save_form(request: PageRequest, change_set: ChangeSet) -> dict[previews.Cell, str]:
@@ -306,6 +320,7 @@ def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainE
         "warnings": [
             (code, texts, justifications.get(code, "")) for code, texts in previews.collect_new_warnings(ready).items()
         ],
+        "file_count": sum(entry.summary["has_files"] for entry in ready),
         "meanings": list(dict.fromkeys(entry.preview["meaning"] for entry in ready)),
         "gaps": Counter(gap for entry in ready for gap in entry.preview["gaps"]).most_common(),
         "roles": [role.label.lower() for role in Role if role in roles and role != Role.AUTHOR],
@@ -313,4 +328,9 @@ def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainE
         "architects": architects.order_by("username")[:MAX_SUGGESTIONS],
         "refusal": refusal,
     }
-    return render(request, "console/change_sets/preview.html", context, status=get_status(refusal) if refusal else 200)
+    template = "console/change_sets/preview.html"
+    if change_set.submits_drafts:
+        template = "console/change_sets/drafts.html"
+        context |= blanks.build_context((row.entry for row in rows), request.POST)
+        context["rows"] = sorted(rows, key=lambda row: not row.entry.obstacle)
+    return render(request, template, context, status=get_status(refusal) if refusal else 200)

@@ -1,4 +1,7 @@
-"""Arranges what a signer reads: each equal change once, with its consequences. Only the largest group is ticked."""
+"""Arranges what a signer reads: each equal change once, with its consequences. Only the largest group is ticked.
+
+First versions are listed one by one, and none is ticked.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -68,8 +71,11 @@ class SigningList:
         summaries = {entry.pk: Summary.from_json(entry.short_summary) for entry in entries if entry.review}
         largest = find_largest_group(summaries)
         self.is_tie = not largest
-        self.groups = _group(self.records, largest)
-        self.unticked_count = sum(record.entry.pk not in largest for record in self.records)
+        self.first_versions = [record for record in self.records if record.summary.is_first_version]
+        self.common_first_lines = _list_common([record.summary.lines for record in self.first_versions])
+        changes = [record for record in self.records if not record.summary.is_first_version]
+        self.groups = _group(changes, largest)
+        self.unticked_count = sum(record.entry.pk not in largest for record in changes)
         self.common_lines = _take_common(self.groups)
         self.capacities = list(dict.fromkeys(record.capacity for record in self.records))
         self.meanings = list(dict.fromkeys(meaning for record in self.records for meaning in record.meanings))
@@ -92,12 +98,17 @@ def _group(records: Sequence[WaitingRecord], largest: set[int]) -> list[Group]:
     return sorted(groups.values(), key=lambda group: (not group.is_largest, -len(group.records)))
 
 
+def _list_common(line_lists: Sequence[Sequence[Line]]) -> list[Line]:
+    if len(line_lists) < 2:
+        return []
+    shared = set.intersection(*map(set, line_lists))
+    return [line for line in line_lists[0] if line in shared]
+
+
 def _take_common(groups: list[Group]) -> list[Line]:
     """Remove the lines that all groups share, and return them. A single group keeps its lines."""
-    if len(groups) < 2:
-        return []
-    lines = set.intersection(*(set(group.lines) for group in groups))
-    sorted_lines = [line for line in groups[0].lines if line in lines]
+    common_lines = _list_common([group.lines for group in groups])
+    shared = set(common_lines)
     for group in groups:
-        group.lines = [line for line in group.lines if line not in lines]
-    return sorted_lines
+        group.lines = [line for line in group.lines if line not in shared]
+    return common_lines

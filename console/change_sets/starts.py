@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from django.contrib import messages
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
@@ -16,7 +17,7 @@ from registry.access import permissions
 from registry.models import Environment, HouseRule, Integration, Person, Revision, System
 from registry.services.change_sets import finishing, starting
 from registry.services.validation import is_storable
-from registry.support.errors import DomainError
+from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_SUGGESTIONS = 500
 
@@ -63,6 +64,24 @@ def new(request: PageRequest) -> HttpResponse:
         "rules": [(f"house/{code}", code) for code in HouseRule.objects.values_list("slug", flat=True)],
     }
     return render(request, "console/change_sets/new.html", context, status=get_status(refusal) if refusal else 200)
+
+
+@require_POST
+def start_from_drafts(request: PageRequest) -> HttpResponse:
+    """Preview submitting the drafts that were selected in the list of integrations."""
+    by = get_user(request)
+    typed = StartForm.read(request)
+    selection = _select(typed, by)
+    if selection is None or not (typed["all"] or typed["chosen"]):
+        selection = Integration.objects.none()
+    if typed["all"]:
+        selection = selection.filter(current__state=Revision.State.DRAFT)
+    try:
+        return redirect("change-set", starting.start_from_drafts(selection, by=by).pk)
+    except (Conflict, Invalid) as error:
+        messages.error(request, f"{error.message} {error.fix}")
+    list_query = ListQuery.parse(INTEGRATIONS.load_custom_fields(), QueryDict(typed["query"]))
+    return redirect(f"{INTEGRATIONS.url}?{list_query.query}")
 
 
 @require_POST

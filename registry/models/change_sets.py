@@ -27,6 +27,11 @@ class ChangeSet(models.Model):
     def __str__(self) -> str:
         return self.title
 
+    @property
+    def submits_drafts(self) -> bool:
+        """Whether it submits existing drafts as they are, instead of making a change."""
+        return self.recipe.get("kind") == "drafts"
+
 
 class ChangeSetEntry(models.Model):
     """One record of a change set."""

@@ -67,6 +67,7 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
     assert len(inputs) <= 30, inputs
     assert list(Integration.objects.values_list("current__state", flat=True)) == ["in_review"] * 21
     assert list_layout_problems(other_page, page.url, "signing-adopted") == {}
+    use("link", "Select all")
     use("field", "Confirm with your password", "a long phrase")
     use("button", "Sign the ticked records")
     expect(page.get_by_text("signed 21 of 21")).to_be_visible()

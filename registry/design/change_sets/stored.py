@@ -7,7 +7,7 @@ from typing import Any, Literal, TypedDict
 class Recipe(TypedDict, total=False):
     """What the edits of each record are derived from. It is empty for adopted designs and applied files."""
 
-    kind: Literal["copy", "values", "api", "environment", "replacement", "finding"]
+    kind: Literal["copy", "values", "api", "environment", "replacement", "finding", "drafts"]
     # Of a copy: the draft, and the documents before and after its change.
     draft: int
     etag: str
@@ -63,6 +63,15 @@ class Preview(TypedDict, total=False):
     gaps: list[str]
     forecast: str
     effects: list[str]
+    # Of a draft that is submitted as it is.
+    etag: str
+    has_files: bool
+    hint_count: int
+    # Of a draft with errors: the first ones, and the values and the teams of systems that its preview asks for.
+    errors: list[dict[str, str]]
+    error_count: int
+    blanks: list[str]
+    teamless: list[str]
     # For its signers.
     kept_values: list[str]
     call_effects: list[str]

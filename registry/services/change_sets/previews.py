@@ -16,6 +16,7 @@ from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Rol
 from registry.services.accounts import machines
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
+from registry.services.authoring import starting
 from registry.services.change_sets import reading, runs
 from registry.services.notifications import change_set_notices
 from registry.services.review import reviews
@@ -54,6 +55,21 @@ def correct(change_set: ChangeSet, texts: Mapping[Cell, str], *, by: Person) -> 
                     edit["value"] = answers.get(edit["api"], ASKED)
         ChangeSetEntry.objects.bulk_update(entries, ["edits"], batch_size=100)
         run = runs.queue(change_set, runs.Action.PREVIEW, {entry.pk: {} for entry in entries}, by=by)
+    runs.begin(run)
+
+
+def fill_blanks(change_set: ChangeSet, answers: Mapping[int, Mapping[str, Any]], *, by: Person) -> None:
+    """Save `Essentials` in the drafts, by the keys of their entries, and check all again. Teams are given by name."""
+    with transaction.atomic():
+        _lock(change_set, by)
+        names = {name for own in answers.values() for name in own.get("teams", {}).values()}
+        slugs = {name: starting.find_or_add_team(name, path=f"the team “{name[:200]}”", by=by).slug for name in names}
+        arguments: dict[int, Any] = {key: {} for key in change_set.entries.order_by("pk").values_list("pk", flat=True)}
+        for key in arguments.keys() & answers.keys():
+            teams = {system: slugs[name] for system, name in answers[key].get("teams", {}).items()}
+            topic = clean_line("topic", answers[key].get("topic", ""), required=False, verbatim=True)
+            arguments[key] = {"answers": {**answers[key], "teams": teams, "topic": topic}}
+        run = runs.queue(change_set, runs.Action.PREVIEW, arguments, by=by)
     runs.begin(run)
 
 
@@ -154,9 +170,9 @@ def submit(
     validator.raise_if_invalid()
     proof = None
     if password is not None or identity:
-        base = entries[0].integration.in_force
-        assert base is not None
-        proof = reviews.confirm_signer(by, password or "", identity, signed=base, role=Role.AUTHOR)
+        version = entries[0].integration.in_force or entries[0].integration.current
+        assert version is not None
+        proof = reviews.confirm_signer(by, password or "", identity, signed=version, role=Role.AUTHOR)
     note = f"{change_set.title}\n\n{change_set.reason}"
     if change_set.created_by_id != by.pk:
         note += f"\n\nProposed by {change_set.created_by.name}."

@@ -16,7 +16,7 @@ from registry.access import scoping
 from registry.design.change_sets.edits import DoesNotFit
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep, Person
 from registry.services.background import queues
-from registry.services.change_sets import steps
+from registry.services.change_sets import drafts, steps
 from registry.services.notifications import change_set_notices
 from registry.services.review import grouping
 from registry.support import origin
@@ -39,6 +39,7 @@ _STEPS: dict[str, Callable[..., None]] = {
     Action.PROMOTE: steps.promote,
     Action.ROLL_BACK: steps.roll_back,
 }
+_DRAFT_STEPS: dict[str, Callable[..., None]] = _STEPS | {Action.PREVIEW: drafts.preview, Action.SUBMIT: drafts.submit}
 
 
 @transaction.atomic
@@ -127,8 +128,9 @@ def _attempt(run: ChangeSetRun, step: ChangeSetStep) -> str:
         return "The token of this request was revoked."
     try:
         arguments = _build_signer(run, step.entry_id).unsign_object(step.signed_arguments, max_age=MAX_WAIT)
+        actions = _DRAFT_STEPS if run.change_set.submits_drafts else _STEPS
         with transaction.atomic():
-            _STEPS[run.action](step.entry, by=run.by, **arguments)
+            actions[run.action](step.entry, by=run.by, **arguments)
     except signing.BadSignature:
         return "The request has expired. Send it again."
     except DoesNotFit as error:

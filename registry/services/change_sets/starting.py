@@ -80,6 +80,15 @@ def start_from(source: Source, selection: Selection | None = None, *, by: Person
     return _start_from_values(source.values, selection, provider=source.provider, by=by)
 
 
+def start_from_drafts(selection: Selection, *, by: Person) -> ChangeSet:
+    """Prepare submitting the drafts of these records as they are."""
+    permissions.require_change_set_author(by)
+    keys = _list_keys(selection)
+    if not keys:
+        raise Conflict("No draft is selected.", "Tick drafts in the list, or tick “All results”.")
+    return start("Drafts for review", {"kind": "drafts"}, keys, by=by)
+
+
 def find_by_slug(model: type[Named], path: str, slug: str) -> Named:
     row = model._default_manager.filter(slug=clean_line(path, slug)).first()
     if row is None:

@@ -9,7 +9,7 @@ from registry.design.change_sets.edits import ASKED, DoesNotFit, Edit, apply_edi
 from registry.design.change_sets.stored import Preview, Recipe, ShownWarning
 from registry.design.change_sets.summaries import summarize
 from registry.design.record import DesignRecord, documents, labels, pointers
-from registry.design.record.findings import InvalidRecord, Severity
+from registry.design.record.findings import Finding, InvalidRecord, Severity
 from registry.models import ChangeSetEntry, Environment, Integration, Person, Release, Review, Revision, Role
 from registry.services import locks, requirements, signers
 from registry.services.authoring import corrections, readiness, revisions, verdicts
@@ -61,12 +61,11 @@ def _is_changed_only_by(draft: Revision, person_id: int) -> bool:
     return not draft.contributions.exclude(person=person_id).exists()
 
 
-def _require_free(entry: ChangeSetEntry, integration: Integration, by: Person) -> Revision:
-    """Return the version that the edits apply to: the one in force, or a draft of the set's creator."""
+def require_editable(integration: Integration, by: Person) -> Revision:
+    """Return the newest version."""
     revision = integration.current
     assert revision is not None
     revision.integration = integration
-    recipe = entry.change_set.recipe
     # Someone who is no architect only prepares the set for one.
     if permissions.may_edit(by) and not permissions.may_edit(by, integration):
         raise DoesNotFit("You may not edit it.")
@@ -74,6 +73,13 @@ def _require_free(entry: ChangeSetEntry, integration: Integration, by: Person) -
         raise DoesNotFit("It is retired.")
     if revision.state == Revision.State.IN_REVIEW:
         raise DoesNotFit(f"Version {revision.version} is in review.")
+    return revision
+
+
+def _require_free(entry: ChangeSetEntry, integration: Integration, by: Person) -> Revision:
+    """Return the version that the edits apply to: the one in force, or a draft of the set's creator."""
+    revision = require_editable(integration, by)
+    recipe = entry.change_set.recipe
     if revision.state != Revision.State.DRAFT or _is_known_draft(recipe, revision):
         return revision
     if "continues" in recipe and _is_changed_only_by(revision, entry.change_set.created_by_id):
@@ -146,6 +152,16 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
     findings = revisions.check_record(revision, record)
     if errors := [f"{finding.message} {finding.fix}" for finding in findings if finding.severity == Severity.ERROR]:
         raise DoesNotFit(" ".join(errors))
+    entry.preview["kept_addresses"] = _describe_kept_addresses(entry)
+    describe_review(entry, revision, record, findings, by)
+
+
+def describe_review(
+    entry: ChangeSetEntry, revision: Revision, record: DesignRecord, findings: list[Finding], by: Person
+) -> None:
+    """Add to the preview what submitting this record would ask for and do."""
+    integration = entry.integration
+    base = integration.in_force
     review = Review(
         integration=integration,
         document=documents.dump(record),
@@ -161,31 +177,22 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
             warnings.append({"key": finding.key, "code": finding.code, "message": finding.message, "reason": reason})
     forecast = forecast_approval(integration, record)
     entry.preview |= {
-        "base_hash": base.content_hash,
+        "base_hash": base.content_hash if base else "",
         "content_hash": documents.hash_content(record),
         "warnings": warnings,
-        "kept_addresses": _describe_kept_addresses(entry),
         "needs_justifications": requirements.needs_justifications(review.requirement),
         "meaning": review.get_meaning(Role.AUTHOR),
         "roles": [role.value for role in review.minimums],
         "gaps": [role.gap for role in signers.list_signers(review, review.minimums) if role.gap],
         "forecast": forecast.digest,
         "effects": describe_forecast(forecast),
-        **grouping.describe_consequences(base, record, integration.slug),
     }
+    if base:
+        entry.preview |= grouping.describe_consequences(base, record, integration.slug)
 
 
-def submit(
-    entry: ChangeSetEntry,
-    *,
-    by: Person,
-    seen: Preview,
-    note: str,
-    justifications: dict[str, str],
-    proof: dict[str, Any] | None,
-    is_from_console: bool = False,
-) -> None:
-    """Draft and submit what the preview showed. With a `proof`, also sign it as its author."""
+def submit(entry: ChangeSetEntry, *, by: Person, seen: Preview, **submission: Any) -> None:
+    """Draft and submit what the preview showed."""
     integration = locks.lock_integration(entry.integration_id)
     draft = _require_free(entry, integration, by)
     record = _build_record(entry, draft)
@@ -196,6 +203,21 @@ def submit(
         draft = revisions.start_draft(integration, by=by)
     draft = revisions.save(draft, documents.dump(record), by=by, if_match=draft.etag)
     revisions.note_contribution(draft, by=entry.change_set.created_by, at=draft.updated_at)
+    open_review(entry, draft, by=by, seen=seen, **submission)
+
+
+def open_review(
+    entry: ChangeSetEntry,
+    draft: Revision,
+    *,
+    by: Person,
+    seen: Preview,
+    note: str,
+    justifications: dict[str, str],
+    proof: dict[str, Any] | None,
+    is_from_console: bool = False,
+) -> None:
+    """With a `proof`, also sign as the author, unless the preview said that the record has files."""
     review = submitting.submit(
         draft,
         by=by,
@@ -210,8 +232,11 @@ def submit(
         return
     warning_keys = {finding["key"] for finding in review.findings if finding["severity"] == Severity.WARNING}
     has_new_warnings = not warning_keys <= {warning["key"] for warning in seen["warnings"]}
-    if has_new_warnings or entry.summary["has_files"] or review.get_meaning(Role.AUTHOR) != seen["meaning"]:
+    has_new_files = entry.summary["has_files"] and not seen.get("has_files")
+    if has_new_warnings or has_new_files or review.get_meaning(Role.AUTHOR) != seen["meaning"]:
         raise Conflict("Its warnings, its files or its rule have changed since the preview.")
+    if entry.summary["has_files"]:
+        return
     sign(entry, by=by, role=Role.AUTHOR, content_hash=seen["content_hash"], forecast=seen["forecast"], proof=proof)
 
 

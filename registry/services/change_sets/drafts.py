@@ -1,0 +1,100 @@
+"""The steps of a set that submits drafts as they are."""
+
+from dataclasses import asdict
+from typing import Any
+
+from registry.access import permissions
+from registry.delivery import repeated_writes
+from registry.design.change_sets.edits import DoesNotFit
+from registry.design.change_sets.stored import Preview
+from registry.design.change_sets.summaries import summarize
+from registry.design.quantities.plurals import join_words
+from registry.design.record.findings import Finding, Severity
+from registry.design.writing import essentials
+from registry.models import ChangeSetEntry, Integration, Person, Revision
+from registry.services import locks
+from registry.services.authoring import descriptions, revisions, verdicts
+from registry.services.change_sets import steps
+from registry.services.review import obstacles
+from registry.services.validation import truncate
+from registry.support.errors import Conflict
+
+MAX_SHOWN_ERRORS = 5
+MAX_NOTE_LENGTH = 2_000
+
+
+def preview(entry: ChangeSetEntry, *, by: Person, answers: dict[str, Any] | None = None) -> None:
+    """Check the draft, after saving the `answers` in its blanks."""
+    entry.summary, entry.preview, entry.obstacle = {}, {}, ""
+    try:
+        draft = _require_draft(entry.integration, by)
+        if answers:
+            document = essentials.fill(draft.record, entry.integration.slug, essentials.Essentials(**answers))
+            draft = revisions.save(draft, document, by=by, if_match=draft.etag)
+        _check(entry, draft, by)
+    except DoesNotFit as error:
+        entry.obstacle = str(error)
+    entry.save()
+
+
+def _require_draft(integration: Integration, by: Person) -> Revision:
+    draft = steps.require_editable(integration, by)
+    permissions.require_writer(by, integration)
+    if not draft.may_change:
+        raise DoesNotFit("It has no draft.")
+    if draft.defaults:
+        raise DoesNotFit("It has default values that you have to confirm. Submit it on its own.")
+    return draft
+
+
+def _check(entry: ChangeSetEntry, draft: Revision, by: Person) -> None:
+    base, record = entry.integration.in_force, draft.record
+    findings = revisions.list_findings(draft)
+    if problems := obstacles.list_obstacles(record, findings):
+        shown = problems[:MAX_SHOWN_ERRORS]
+        entry.preview["errors"] = [{"path": error.path, "message": error.message} for error in shown]
+        entry.preview["error_count"] = len(problems)
+        entry.preview |= _list_blanks(draft, findings)
+        raise DoesNotFit(" ".join(error.message for error in shown))
+    verdict = verdicts.judge_draft(base, draft)
+    summary = summarize(base.record if base else None, record, verdict)
+    entry.summary = asdict(summary)
+    if base is None:
+        # The author reads a first version in its document, and its notes can be megabytes long.
+        entry.summary |= {"lines": [], "has_files": summary.has_files or bool(descriptions.load_hashes(draft))}
+    steps.describe_review(entry, draft, record, findings, by)
+    for name, sentences in repeated_writes.list_new_sentences(base.record if base else None, record).items():
+        entry.preview["effects"].append(f"Are writes to {name} idempotent? {sentences}")
+    entry.preview |= {
+        "edited_hash": draft.content_hash,
+        "etag": draft.etag,
+        "has_files": entry.summary["has_files"],
+        "pipeline_verdict": verdict.for_pipelines().name,
+        "hint_count": sum(finding.severity == Severity.HINT for finding in findings),
+    }
+    colleagues = draft.contributions.exclude(person=by).select_related("person").order_by("pk")
+    if names := [contribution.person.name for contribution in colleagues]:
+        entry.preview["doubts"] = [f"Edited by {join_words(names)}."]
+
+
+def _list_blanks(draft: Revision, findings: list[Finding]) -> Preview:
+    errors = [finding for finding in findings if finding.severity == Severity.ERROR]
+    blanks = essentials.list_open_choices(draft.record)
+    if any(error.code == "topics-missing" for error in errors):
+        blanks.append("topic")
+    paths = {path for error in errors for path in (error.path, *error.further_paths)}
+    systems = [party.system for party in draft.record.parties if party.system and not party.team]
+    return {"blanks": blanks, "teamless": [system for system in systems if f"parties[{system}].team" in paths]}
+
+
+def submit(entry: ChangeSetEntry, *, by: Person, seen: Preview, note: str, **submission: Any) -> None:
+    """Submit the draft if it still is what the preview showed."""
+    integration = locks.lock_integration(entry.integration_id)
+    draft = _require_draft(integration, by)
+    base_hash = integration.in_force.content_hash if integration.in_force else ""
+    if (draft.etag, draft.content_hash, base_hash) != (seen["etag"], seen["content_hash"], seen["base_hash"]):
+        raise Conflict("Its draft was edited after the preview.")
+    if draft.change_note and draft.change_note not in note:
+        # The history only shows the last note of a version.
+        note = truncate(f"{note}\n\n{draft.change_note}", MAX_NOTE_LENGTH)
+    steps.open_review(entry, draft, by=by, seen=seen, note=note, **submission)
