@@ -1,7 +1,11 @@
 """Importing systems and integrations from a sheet or a Backstage catalog: upload, preview, confirm."""
 
 import functools
+import hashlib
 import uuid
+from collections import defaultdict
+from collections.abc import Iterable
+from typing import Any
 
 from django.contrib import messages
 from django.http import HttpResponse
@@ -10,24 +14,27 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.authoring.importing.imports import PasteForm, render_expired
+from console.authoring.importing.sheet_editor import SheetEditor
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, FlagField
 from console.forms.form_pages import FormData
 from console.forms.uploads import read_upload
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.formats.importers.landscape.assignments import COLUMN, FIRST_ROW, WORDS
+from registry.formats.importers.landscape.assignments import COLUMN, FIRST_ROW, MAX_SAMPLES, UNIT, WORDS, Question
+from registry.formats.importers.landscape.sheets import CHOICES
 from registry.services.authoring import landscape_imports, uploads
 from registry.support.errors import DomainError, Invalid
 
 CHOOSE_TEMPLATE = "console/authoring/import/landscape.html"
+MAX_UNREAD_CELLS = 1_000
 
 
 class AssignmentForm(ActionForm):
     corrects = FlagField()
 
     def clean(self) -> FormData:
-        return self.cleaned_data | {"answers": self.collect_prefixed("means:")}
+        return self.cleaned_data | {"answers": self.collect_prefixed("means:"), "shown": self.data.get("shown")}
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -64,7 +71,9 @@ def _preview_or_save(request: PageRequest, key: uuid.UUID, *, saves: bool) -> Ht
     if upload is None:
         return render_expired(request, reverse("landscape-import"))
     typed = AssignmentForm.read(request)
-    build_plan = functools.partial(landscape_imports.build_plan, bytes(upload.content), upload.filename, by=by)
+    build_plan = functools.partial(
+        landscape_imports.build_plan, bytes(upload.content), upload.filename, by=by, editor=SheetEditor()
+    )
     try:
         plan = build_plan(answers=typed["answers"], corrects=typed["corrects"])
     except Invalid as error:
@@ -77,9 +86,16 @@ def _preview_or_save(request: PageRequest, key: uuid.UUID, *, saves: bool) -> Ht
             question.answer = typed["answers"].get(question.key, question.answer)
         return _render_preview(request, plan, error)
     questions = plan.landscape.assignments.questions.values()
-    if saves and all(question.answer for question in questions if question.subject == FIRST_ROW):
+    # Newly assigned columns may raise questions, or have cells that aren't understood.
+    is_unseen = typed["shown"] not in (None, _hash_assignments(questions))
+    if saves and not is_unseen and all(question.answer for question in questions if question.subject == FIRST_ROW):
         return _save(request, plan)
-    return _render_preview(request, plan)
+    return _render_preview(request, plan, is_unseen=saves and is_unseen)
+
+
+def _hash_assignments(questions: Iterable[Question]) -> str:
+    answers = [question.answer for question in questions if question.subject in (FIRST_ROW, COLUMN, UNIT)]
+    return hashlib.sha256(ascii(answers).encode()).hexdigest()[:12]
 
 
 def _save(request: PageRequest, plan: landscape_imports.Plan) -> HttpResponse:
@@ -90,29 +106,56 @@ def _save(request: PageRequest, plan: landscape_imports.Plan) -> HttpResponse:
     message = f"{plan.source.filename} was imported. New entries: {plan.count:,}."
     if plan.corrects:
         message += f" Corrected drafts: {len(plan.corrections):,}."
-    if any(
-        question.subject == WORDS and not question.answer for question in plan.landscape.assignments.questions.values()
-    ):
+    questions = plan.landscape.assignments.questions.values()
+    if any(question.subject == WORDS and not question.answer for question in questions):
         message += " Settings that you didn't tick were only saved as notes."
     messages.success(request, message)
-    return redirect("landscape" if any(row.action in ("create", "correct") for row in plan.integrations) else "systems")
+    if any(row.action in ("create", "correct") for row in plan.integrations):
+        return redirect(f"{reverse('integrations')}?revision_state=draft")
+    return redirect("systems")
+
+
+def _describe_questions(plan: landscape_imports.Plan, *subjects: str) -> list[dict[str, Any]]:
+    """Add to each question its options in groups, and the first values of its column as they were read."""
+    fields = plan.landscape.editor.fields if plan.landscape.editor else {}
+    values = defaultdict(list)
+    for integration in plan.landscape.integrations.values():
+        for field, words in integration.values:
+            values[field].append(words)
+    descriptions = []
+    for question in plan.landscape.assignments.questions.values():
+        if question.subject not in subjects:
+            continue
+        groups = defaultdict(list)
+        for meaning, label in question.options.items():
+            if field := fields.get(meaning):
+                has_unit = field.spec.unit and not field.is_time
+                groups[field.group].append((meaning, f"{label} ({field.spec.unit})" if has_unit else label))
+            else:
+                groups[""].append((meaning, label))
+        read_values = dict.fromkeys(values[fields[question.answer]] if question.answer in fields else ())
+        descriptions.append(
+            {"question": question, "groups": groups.items(), "read_values": list(read_values)[:MAX_SAMPLES]}
+        )
+    return descriptions
 
 
 def _render_preview(
-    request: PageRequest, plan: landscape_imports.Plan, error: DomainError | None = None
+    request: PageRequest, plan: landscape_imports.Plan, error: DomainError | None = None, *, is_unseen: bool = False
 ) -> HttpResponse:
     questions = plan.landscape.assignments.questions.values()
+    lists = {"Integrations": plan.integrations, "Systems": plan.systems, "Teams": plan.teams}
     context = {
         "plan": plan,
         "refused": error,
-        "row_questions": [question for question in questions if question.subject == FIRST_ROW],
-        "column_questions": [question for question in questions if question.subject == COLUMN],
-        "value_questions": [question for question in questions if question.subject not in (COLUMN, FIRST_ROW, WORDS)],
+        "is_unseen": is_unseen,
+        "shown": _hash_assignments(questions),
+        "row_questions": _describe_questions(plan, FIRST_ROW),
+        "column_questions": _describe_questions(plan, COLUMN),
+        "unit_questions": _describe_questions(plan, UNIT),
+        "value_questions": _describe_questions(plan, *CHOICES),
+        "unread_cells": plan.landscape.unread_cells[:MAX_UNREAD_CELLS],
         "word_questions": [question for question in questions if question.subject == WORDS],
-        "tables": (
-            ("Integrations", "Consumer → provider", plan.integrations),
-            ("Systems", "Team", plan.systems),
-            ("Teams", "Contact", plan.teams),
-        ),
+        "lists": [(title, rows, sum(row.action == "create" for row in rows)) for title, rows in lists.items()],
     }
     return render(request, "console/authoring/import/landscape_preview.html", context, status=400 if error else 200)

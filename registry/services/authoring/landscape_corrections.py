@@ -70,6 +70,15 @@ def _build_document(draft: Revision, new: NewIntegration) -> dict[str, Any]:
     if has_same_sides(draft, new) and overview.get("type") == draft.record.overview.type:
         old_contracts = {contract.get("name"): contract for contract in old.get("contracts", [])}
         if contracts := document.get("contracts"):
-            document["contracts"] = [old_contracts.get(contract["name"], {}) | contract for contract in contracts]
-        return dict(old) | document
+            document["contracts"] = [
+                _overlay(old_contracts.get(contract["name"], {}), contract) for contract in contracts
+            ]
+        return _overlay(old, document)
     return document
+
+
+def _overlay(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any]:
+    part = dict(old)
+    for name, content in new.items():
+        part[name] = _overlay(old.get(name, {}), content) if isinstance(content, dict) else content
+    return part

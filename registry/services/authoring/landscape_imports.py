@@ -7,10 +7,10 @@ from typing import Literal
 
 from registry.access import permissions
 from registry.design.attached_files import compute_digest
-from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.formats.importers import landscape
 from registry.formats.importers.landscape import Landscape, NewIntegration
+from registry.formats.importers.landscape.editors import Editor
 from registry.models import CustomField, Person, System, Team
 from registry.services.authoring import (
     descriptions,
@@ -18,7 +18,6 @@ from registry.services.authoring import (
     landscape_corrections,
     landscape_matching,
     revisions,
-    starting,
     uploads,
 )
 from registry.services.catalog import entries
@@ -64,6 +63,7 @@ def build_plan(
     *,
     by: Person,
     answers: Mapping[str, str] | None = None,
+    editor: Editor | None = None,
     corrects: bool = False,
     guesses_sides: bool = False,
 ) -> Plan:
@@ -77,10 +77,9 @@ def build_plan(
     custom_fields = defaultdict(list)
     for custom_field in CustomField.objects.all():
         custom_fields[custom_field.subject].append(custom_field.definition)
-    environments = [] if answers is None else list(starting.load_environments())
     with uploads.convert_errors(filename):
         contents = landscape.read(
-            content, filename, systems, teams, custom_fields, answers, environments, guesses_sides=guesses_sides
+            content, filename, systems, teams, custom_fields, answers, editor, guesses_sides=guesses_sides
         )
     may_manage = permissions.may_manage_catalog(by)
     may_edit = permissions.may_edit(by)
@@ -183,18 +182,8 @@ def _summarize(new: NewIntegration) -> str:
     if not any(new.parties.values()):
         direction = f"{', '.join(new.parties)} (sides unknown)"
     facts = (direction, overview.get("type", "").replace("_", "-"), *protocols, overview.get("criticality"))
-    return " · ".join(filter(None, (*facts, *dict.fromkeys(_list_settings(new)))))
-
-
-def _list_settings(new: NewIntegration) -> Iterator[str]:
-    """Yield the settings that come from the columns of a sheet."""
-    if new.descriptions:
-        return
-    for contract in new.document.get("contracts", []):
-        yield from (base_url["url"] for base_url in contract.get("base_urls", []))
-        for values in contract.get("policy", {}).values():
-            for name, value in values.items():
-                yield f"{labels.format_field(name).lower()} {labels.format_setting(name, value)}"
+    values = [f"{field.label}: {words}" for field, words in new.values]
+    return " · ".join(filter(None, (*facts, *values)))
 
 
 def _note_other_teams(contents: Landscape, owners: Mapping[str, str | None]) -> Iterator[str]:

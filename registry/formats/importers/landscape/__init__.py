@@ -9,6 +9,7 @@ from ..reading.files import refuse
 from ..reading.folders import Folder, in_file
 from . import backstage, sheets, tables
 from .assignments import Assignments
+from .editors import Editor
 from .model import Landscape, Names, NewIntegration
 
 SHEETS = (".csv", ".tsv", ".xlsx", ".xlsm", ".xls", ".ods")
@@ -22,12 +23,12 @@ def read(
     teams: Mapping[str, str],
     custom_fields: Mapping[str, Sequence[Definition]] | None = None,
     answers: Mapping[str, str] | None = None,
-    environments: Sequence[str] = (),
+    editor: Editor | None = None,
     *,
     guesses_sides: bool = False,
 ) -> Landscape:
     """Read a file or zip archive. `systems` and `teams` are the known names by slug. Raises InvalidRecord."""
-    landscape = Landscape(Names(systems), Names(teams), custom_fields or {}, Assignments(answers), environments)
+    landscape = Landscape(Names(systems), Names(teams), custom_fields or {}, Assignments(answers), editor)
     landscape.guesses_sides = guesses_sides or landscape.assignments.can_ask
     files = archives.unpack(content) if archives.is_zip(content) else {}
     folder = Folder(files if files and not tables.is_workbook(files) else {filename: content})

@@ -6,14 +6,14 @@ from dataclasses import dataclass, field
 
 MAX_QUESTIONS = 300
 MAX_SAMPLES = 3
-COLUMN, FIRST_ROW, WORDS = "column", "first row", "words"
+COLUMN, FIRST_ROW, UNIT, WORDS = "column", "first row", "unit", "words"
 
 
 @dataclass(slots=True)
 class Question:
     key: str
     subject: str
-    """COLUMN, FIRST_ROW, WORDS, or the meaning of the column that has this value."""
+    """COLUMN, FIRST_ROW, UNIT, WORDS, or the meaning of the column that has this value."""
     text: str
     options: Mapping[str, str]
     answer: str

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from ..coercion import to_line
-from . import settings
 from .assignments import COLUMN
 from .model import FilePosition, Landscape, normalize_name
 from .spellings import identify_column, mentions_protocol
@@ -67,8 +66,8 @@ def _label(meanings: Sequence[str], subject: str, landscape: Landscape) -> dict[
     labels = {meaning: meaning.capitalize().replace("Id", "ID") for meaning in meanings}
     for definition in landscape.custom_fields.get(subject, ()):
         labels[CUSTOM_PREFIX + definition.slug] = f"Custom field: {definition.name}"
-    if subject == "integration":
-        labels |= settings.list_options(landscape.environments)
+    if subject == "integration" and landscape.editor:
+        labels |= {meaning: field.label for meaning, field in landscape.editor.fields.items()}
     return labels
 
 

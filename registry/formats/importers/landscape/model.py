@@ -13,6 +13,7 @@ from ..base import Description
 from ..coercion import to_line
 from ..reading.files import refuse
 from .assignments import Assignments
+from .editors import Editor, Field
 
 MAX_INTEGRATIONS = 1_000
 MAX_NAMES = 2_000
@@ -31,6 +32,16 @@ class FilePosition(NamedTuple):
 
     def refuse(self, message: str, fix: str) -> NoReturn:
         refuse(f"{self.position}: {message}", fix, self.file)
+
+
+class UnreadCell(NamedTuple):
+    """A cell that was assigned to a field, and stays a note."""
+
+    place: FilePosition
+    integration: str
+    heading: str
+    text: str
+    reason: str
 
 
 def normalize_name(name: str) -> str:
@@ -87,6 +98,8 @@ class NewIntegration:
     is_named_from_provider: bool = False
     remarks: dict[tuple[str, ...], FilePosition] = field(default_factory=dict)
     """The cells of a row that filled no field, each with its heading, and the first row that has them."""
+    values: dict[tuple[Field, str], None] = field(default_factory=dict)
+    """What the assigned columns gave, as it was read."""
 
 
 @dataclass(slots=True)
@@ -98,7 +111,8 @@ class Landscape:
     custom_fields: Mapping[str, Sequence[Definition]] = field(default_factory=dict)
     """The custom fields, under the keys "integration" and "system"."""
     assignments: Assignments = field(default_factory=Assignments)
-    environments: Sequence[str] = ()
+    editor: Editor | None = None
+    """Without one, as in the API, no column can be assigned to a further field."""
     guesses_sides: bool = False
     """Whether a column may be taken for the protocol by its cells, and an unknown protocol leaves the sides open."""
     has_guessed_protocol: bool = False
@@ -109,6 +123,7 @@ class Landscape:
     integrations: dict[str, NewIntegration] = field(default_factory=dict)
     notes: dict[str, list[FilePosition]] = field(default_factory=dict)
     """What was guessed or not imported, and where."""
+    unread_cells: list[UnreadCell] = field(default_factory=list)
 
     def note(self, place: FilePosition, text: str) -> None:
         self.notes.setdefault(text, []).append(place)

@@ -11,14 +11,13 @@ from registry.design.record.base import MAX_LIST_LENGTH
 
 from ..coercion import make_unique, to_line
 from ..reading.files import refuse
-from . import settings, spellings
-from .assignments import FIRST_ROW, WORDS
+from . import editors, fields, spellings
+from .assignments import FIRST_ROW
 from .columns import CUSTOM_PREFIX, HEADER_FIX, NOTE, PAIRS, map_columns
 from .model import TYPES_FROM_PROVIDER, FilePosition, Landscape, NewIntegration, to_title
 from .spellings import match_choice, score_header
 from .tables import MAX_TITLE_ROWS, Table
 
-Row = defaultdict[str, str]
 MAX_SYSTEMS_IN_CELL = 30
 MAX_SAMPLE_ROWS = 50
 CHOICES = {
@@ -37,6 +36,14 @@ NO_SIDES = "The protocol doesn't tell who the consumer is, so the parties of thi
 _NO_VALUE = re.compile(r"[-–—?]+|#?n/?a|n\.a\.|tb[dc]|none|null|nan|unknown|\\N", re.IGNORECASE)
 _ERROR = re.compile(r"#(?:REF!|VALUE!|NAME\?|DIV/0!|NUM!)")
 _REMARK = re.compile(r"(?:(?:grand |sub)?totals?|sum|summe|gesamt)[\s:\d]*|(?:# |//).*|\(?\d+ rows?\b.*", re.IGNORECASE)
+
+
+class Row(defaultdict[str, str]):
+    """The cells by their meanings."""
+
+    def __init__(self, assigned_columns: dict[str, editors.AssignedColumn]) -> None:
+        super().__init__(str)
+        self.assigned_columns = assigned_columns
 
 
 def read(tables: list[Table], landscape: Landscape) -> None:
@@ -115,6 +122,7 @@ def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple
     """Yield the rows below a header. Another header may follow an empty row."""
     header: list[str] = []
     columns: dict[str, int] = {}
+    assigned_columns: dict[str, editors.AssignedColumn] = {}
     field_count = 0
     is_after_gap = True
     above, rows = table.rows[:start], table.rows[start:]
@@ -132,6 +140,7 @@ def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple
             header = cells
             samples = [sample for _, sample in rows[next_index : next_index + MAX_SAMPLE_ROWS]]
             columns = map_columns(cells, samples, place, landscape)
+            assigned_columns = _assign_columns(header, columns, rows[next_index:], place, landscape)
             field_count = sum(not name.startswith(NOTE) for name in columns)
         elif first_row and columns and filled and cells != header:
             is_sentence = is_after_gap or ":" in filled[0] or filled[0].count(" ") > 3
@@ -140,8 +149,23 @@ def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple
                 landscape.note(place, f"“{remark}” looks like a heading or remark, and is not imported.")
             else:
                 _check_width(cells, header, place, table, landscape)
-                yield place, _build_row(cells, columns, place)
+                yield place, _build_row(cells, columns, assigned_columns, place)
         is_after_gap = not filled
+
+
+def _assign_columns(
+    header: list[str],
+    columns: dict[str, int],
+    rows_below: list[tuple[FilePosition, list[str]]],
+    place: FilePosition,
+    landscape: Landscape,
+) -> dict[str, editors.AssignedColumn]:
+    assigned_columns = {}
+    for meaning, index in columns.items():
+        if landscape.editor and (field := landscape.editor.fields.get(meaning)):
+            cells = [cells[index] for _, cells in rows_below if index < len(cells)]
+            assigned_columns[meaning] = fields.assign_column(field, header[index], cells, f"{place} {index}", landscape)
+    return assigned_columns
 
 
 def _check_width(cells: list[str], header: list[str], place: FilePosition, table: Table, landscape: Landscape) -> None:
@@ -151,16 +175,19 @@ def _check_width(cells: list[str], header: list[str], place: FilePosition, table
         landscape.note(place, "Cells in a column without a header are not imported.")
 
 
-def _build_row(cells: list[str], columns: dict[str, int], place: FilePosition) -> Row:
-    row: Row = defaultdict(str)
+def _build_row(
+    cells: list[str], columns: dict[str, int], assigned_columns: dict[str, editors.AssignedColumn], place: FilePosition
+) -> Row:
+    row = Row(assigned_columns)
     for name, index in columns.items():
         cell = cells[index] if index < len(cells) else ""
         if name.startswith(NOTE):
             row[name] = cell
             continue
         if _ERROR.fullmatch(cell):
-            place.refuse(f"the {name} is {cell}", "Correct the formula.")
-        is_stated = name.startswith(settings.PREFIX) and cell.lower() == "none"
+            label = assigned_columns[name].heading if name in assigned_columns else name
+            place.refuse(f"the {label} is {cell}", "Correct the formula.")
+        is_stated = name in assigned_columns and cell.lower() == "none"
         row[name] = "" if not is_stated and _NO_VALUE.fullmatch(cell) else cell
     return row
 
@@ -211,7 +238,7 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
     contracts = []
     if has_sides and protocol not in ("", "events"):
         contracts = _add_contracts(integration, protocol, consumers, providers)
-    _add_settings(row, contracts, place, landscape)
+    _write_fields(row, integration, contracts, place, landscape)
     custom_values = _read_custom_values(row, "integration", place, landscape)
     overview = {
         "type": kind,
@@ -259,27 +286,17 @@ def _follow_protocol(row: Row, protocol: str, kind: str, place: FilePosition, la
     return kind, implied
 
 
-def _add_settings(row: Row, contracts: list[dict[str, Any]], place: FilePosition, landscape: Landscape) -> None:
-    """Any other words of the row may limit its values, so a person decides (ADR 57)."""
-    cells = {}
-    for meaning, label in settings.list_options(landscape.environments).items():
-        if not (cell := row[meaning]):
-            continue
-        if contracts and all(settings.merge_setting(contract, label, cell) for contract in contracts):
-            cells[label] = cell
-        else:
-            landscape.note(place, f"{label} is kept as a note. It takes one plain value for a row with a contract.")
-            row[f"{NOTE}:{label}"] = cell
+def _write_fields(
+    row: Row, integration: NewIntegration, contracts: list[dict[str, Any]], place: FilePosition, landscape: Landscape
+) -> None:
+    cells = {column: row[meaning] for meaning, column in row.assigned_columns.items() if row[meaning]}
+    if not cells:
+        return
     texts = [cell for name, cell in row.items() if cell and name.startswith(("description", CUSTOM_PREFIX))]
-    if cells and (words := " · ".join((*texts, *_list_remarks(row)))):
-        values = " · ".join(f"{label}: {cell}" for label, cell in cells.items())
-        sample = f"{contracts[0]['consumer']} → {contracts[0]['provider']} · {values}"
-        if not landscape.assignments.ask(WORDS, words, {"on": "Take the values"}, [sample]):
-            landscape.note(place, "The settings of a row with other words stay a note unless you tick them.")
-            row.update({f"{NOTE}:{label}": cell for label, cell in cells.items()})
-            return
-    for contract, label in itertools.product(contracts, cells):
-        contract.update(settings.merge_setting(contract, label, cells[label]))
+    writer = fields.RowWriter(integration, contracts, place, landscape)
+    writer.write(cells, [*texts, *_list_remarks(row)])
+    for number, (heading, cell) in enumerate(writer.remarks):
+        row[f"{NOTE}field {number}:{heading}"] = cell
 
 
 def _read_custom_values(row: Row, subject: str, place: FilePosition, landscape: Landscape) -> dict[str, str]:

@@ -124,6 +124,10 @@ def _read_cell(cell: Any, sheet: FilePosition, landscape: Landscape) -> Any:
     with suppress(IndexError):  # The workbook lacks the cell's style.
         if cell.font.strike:
             landscape.note(place, "Struck rows and cells are imported too.")
+        is_percentage = type(cell.value) in (int, float) and re.fullmatch(r"[0#.,]+ ?%", cell.number_format)
+        if is_percentage and landscape.assignments.can_ask:
+            # The workbook stores 99.9 % as 0.999.
+            return f"{(Decimal(f'{cell.value:.15g}') * 100).normalize():f}%"
         if type(cell.value) in (int, float) and (zeros := re.fullmatch(r"0{1,30}(?:\.(0{1,9}))?", cell.number_format)):
             bare_number = str(cell.value)
             padded_number = f"{Decimal(str(cell.value)):0{len(zeros[0])}.{len(zeros[1] or '')}f}"

@@ -5,39 +5,19 @@ import itertools
 
 import openpyxl
 import pytest
-from bs4 import BeautifulSoup
 from django.db import transaction
 from openpyxl.styles import Font
 
 from registry.models import Integration
 from registry.services.authoring import landscape_imports, uploads
 from tests.console.authoring.importing.imported import load_draft, load_roles
+from tests.console.authoring.importing.sheet_previews import assign, tick_rows, upload
 
 pytestmark = pytest.mark.quick
 
 SHEET = "Source,Target,Method,Status\nLedger,Bank,SFTP PGP,Live\nKiosk,Prices,REST,*Retired*\n"
 FIRST_ROW = f"{uploads.PASTED}, line 1"
 CORRECTED = SHEET.replace("SFTP PGP", "file")
-
-
-def upload(client, person, text):
-    client.force_login(person)
-    return client.post("/landscape/import/", {"text": text})["Location"]
-
-
-def assign(response, meanings):
-    page = BeautifulSoup(response.text, "html.parser")
-    names = {
-        " ".join(label.text.split()): page.find_all(id=label["for"])[0]["name"]
-        for label in page.select(".assignments label")
-    }
-    return {names[label]: meaning for label, meaning in meanings.items()}
-
-
-def tick_rows(response):
-    return {
-        box["name"]: box["value"] for box in BeautifulSoup(response.text, "html.parser").select(".live-setting input")
-    }
 
 
 @pytest.mark.slow
@@ -148,17 +128,21 @@ def test_columns_give_the_url_timeout_and_retries_only_from_plain_cells(client, 
         "A,D,Kafka,,1,",
     ]
     url = upload(client, ann, "\n".join(("Consumer,Provider,Protocol,Host,Wait,Again", *rows)))
-    meanings = {"Host": "URL in staging", "Wait": "Total request timeout (s)", "Again": "Max retries"}
-    answers = assign(client.get(url), {column: f"setting:{label}" for column, label in meanings.items()})
+    meanings = {"Host": "base_urls.staging", "Wait": "policy.timeouts.total_ms", "Again": "policy.retry.max_retries"}
+    answers = assign(client.get(url), {column: f"field:contracts.0.{name}" for column, name in meanings.items()})
     preview = client.post(url, answers | {"refresh": "1"})
-    assert "total 2.5 s" in preview.text and "total 800 ms" not in preview.text
+    assert "The number has no unit." in preview.text and "Total timeout: 2" not in preview.text
+    answers |= assign(preview, {"Wait": "s"})
+    preview = client.post(url, answers | {"refresh": "1"})
+    assert "rest · URL in Staging: https://b.example.com · Total timeout: 2.5 s" in preview.text
+    assert "rest · Total timeout: 800 ms" not in preview.text
     client.post(url, answers | tick_rows(preview))
     plain, worded, events = (load_draft(f"a-to-{provider}").document for provider in "bcd")
     assert plain["contracts"][0]["base_urls"] == [{"environment": "staging", "url": "https://b.example.com"}]
     assert plain["contracts"][0]["policy"] == {"retry": {"max_retries": 0}, "timeouts": {"total_ms": 2_500}}
     assert worded["contracts"][0]["policy"] == {"timeouts": {"total_ms": 800}}
-    assert worded["notes"][0]["text"] == "- URL in staging: ask Bob\n- Max retries: 3 for reads"
-    assert "timeout (s): 9" in plain["notes"][0]["text"] and "timeout (s): 1" in events["notes"][0]["text"]
+    assert worded["notes"][0]["text"] == "- Host: ask Bob\n- Again: 3 for reads"
+    assert "Wait: 9" in plain["notes"][0]["text"] and "Wait: 1" in events["notes"][0]["text"]
 
 
 @pytest.mark.slow
@@ -166,11 +150,11 @@ def test_columns_give_the_url_timeout_and_retries_only_from_plain_cells(client, 
 def test_the_settings_of_a_row_with_other_words_wait_for_a_tick(client, ann, column, is_ticked):
     words = "agreed " * 20 + "for staging only"
     url = upload(client, ann, f"Consumer,Provider,Protocol,Retries,{column}\nA,B,REST,5,{words}\nA,C,REST,none,")
-    answers = assign(client.get(url), {"Retries": "setting:Max retries"})
+    answers = assign(client.get(url), {"Retries": "field:contracts.0.policy.retry.max_retries"})
     preview = client.post(url, answers | {"refresh": "1"})
     assert words in preview.text
     client.post(url, answers | (tick_rows(preview) if is_ticked else {}))
     worded, plain = (load_draft(f"a-to-{provider}").record for provider in "bc")
     assert worded.contracts[0].policy.retry.max_retries == (5 if is_ticked else None)
-    assert ("Max retries: 5" in worded.notes[0].text) != is_ticked
+    assert ("Retries: 5" in worded.notes[0].text) != is_ticked
     assert plain.contracts[0].policy.retry.max_retries == 0

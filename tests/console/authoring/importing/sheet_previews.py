@@ -1,0 +1,24 @@
+"""Uploads a sheet, and answers the questions of its preview."""
+
+from bs4 import BeautifulSoup
+
+
+def upload(client, person, text):
+    client.force_login(person)
+    return client.post("/landscape/import/", {"text": text})["Location"]
+
+
+def assign(response, meanings):
+    page = BeautifulSoup(response.text, "html.parser")
+    names = {
+        " ".join(label.text.split()): page.find_all(id=label["for"])[0]["name"]
+        for label in page.select("#assignments label[for]")
+    }
+    return {names[label]: meaning for label, meaning in meanings.items()}
+
+
+def tick_rows(response):
+    return {
+        box["name"]: box["value"]
+        for box in BeautifulSoup(response.text, "html.parser").select("[aria-labelledby=words] input")
+    }
