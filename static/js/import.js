@@ -21,14 +21,54 @@ document.addEventListener("change", ({ target }) => {
   else all.checked = boxes.every((box) => box.checked);
 });
 
-// A long list of operations can be narrowed down. Hidden boxes keep their ticks.
-for (const search of document.querySelectorAll("[data-finds-ticks]")) {
-  search.hidden = false;
-  search.addEventListener("input", () => {
-    const wanted = search.value.trim().toLowerCase();
-    for (const label of search.closest("fieldset").querySelectorAll("label")) {
-      label.hidden = !label.textContent.toLowerCase().includes(wanted);
+// Operations are ticked singly or by group, and can be filtered. Hidden boxes keep their ticks.
+const chooser = document.querySelector(".choosing");
+if (chooser) {
+  const listBoxes = (part) => [...part.querySelectorAll("[name=only]")];
+  const groups = [...chooser.querySelectorAll(".offer-group")];
+  const countTicks = (part) => {
+    const boxes = listBoxes(part);
+    const count = boxes.filter((box) => box.checked).length;
+    part.querySelector("[data-tally]").textContent = `${count} of ${boxes.length}`;
+    return [count, boxes.length];
+  };
+  const showTicks = () => {
+    for (const group of groups) {
+      const [count, total] = countTicks(group);
+      const box = group.firstElementChild;
+      Object.assign(box, { hidden: false, checked: count === total, indeterminate: count > 0 && count < total });
     }
+    const [count] = countTicks(chooser);
+    chooser.querySelector("[data-tally]").hidden = count === 0;
+    chooser.querySelector("[data-without-ticks]").hidden = count > 0;
+  };
+  chooser.addEventListener("change", (event) => {
+    const box = event.target;
+    if (box.type === "search") return event.stopPropagation();
+    if (!box.name) {
+      const shownBoxes = listBoxes(box.parentElement).filter((own) => !own.parentElement.hidden);
+      const ticksAll = shownBoxes.some((own) => !own.checked);
+      for (const own of shownBoxes) own.checked = ticksAll;
+    }
+    showTicks();
+  });
+  showTicks();
+
+  const filter = chooser.querySelector("[type=search]");
+  filter?.removeAttribute("hidden");
+  filter?.addEventListener("keydown", (event) => event.key === "Enter" && event.preventDefault());
+  filter?.addEventListener("input", () => {
+    const words = filter.value.toLowerCase().split(" ").filter(Boolean);
+    for (const label of chooser.querySelectorAll("label")) {
+      const title = label.closest("details")?.firstElementChild.firstChild.textContent ?? "";
+      const text = `${title} ${label.textContent}`.toLowerCase();
+      label.hidden = !words.every((word) => text.includes(word));
+    }
+    for (const group of groups) {
+      group.hidden = !group.querySelector("label:not([hidden])");
+      group.lastElementChild.open = words.length > 0 || listBoxes(group).some((box) => box.checked);
+    }
+    chooser.querySelector("[data-no-match]").hidden = Boolean(chooser.querySelector("label:not([hidden])"));
   });
 }
 
@@ -53,7 +93,8 @@ newForm?.addEventListener("input", ({ target }) => {
 
 // Open sections stay open when the preview is updated.
 const listFolds = () => [...document.querySelectorAll("#preview details")];
-const getFoldTitle = (fold) => fold.querySelector("summary .what, summary")?.textContent.replace(/\d+/g, "").trim();
+const getFoldTitle = (fold) =>
+  (fold.querySelector(":scope > summary .what") ?? fold.firstElementChild).textContent.replace(/\d+/g, "").trim();
 let openTitles = new Set();
 document.addEventListener("htmx:beforeSwap", () => {
   openTitles = new Set(

@@ -17,7 +17,7 @@ def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, list_page_probl
     page.goto("/integrations/new/")
     page.set_input_files("#folder", tmp_path / "api")
     page.get_by_role("button", name="Continue").click()
-    page.get_by_role("button", name="Create integration").click()
+    page.get_by_role("button", name="Create the draft").click()
     page.wait_for_url("**/payments/**")
     page.goto("/integrations/payments/descriptions/payments/?q=reserve")
     assert "api/paths/payments.yaml" in page.content()
@@ -31,7 +31,7 @@ def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, list_page_probl
 
 @pytest.mark.parametrize(
     ("name", "text", "label", "outcome"),
-    [("a.md", LIMITED, "Read timeout: 9 s", "9 s"), ("a.proto", SHOP, "Catalog 1", "The chosen services.")],
+    [("a.md", LIMITED, "Read timeout: 9 s", "9 s"), ("a.proto", SHOP, "Catalog", "The chosen services.")],
     ids=["setting", "service"],
 )
 def test_a_tick_updates_the_preview_and_keeps_the_focus(

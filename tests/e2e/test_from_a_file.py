@@ -8,9 +8,10 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from registry.models import Organisation
+from tests.console.authoring.importing.imported import get_current_draft
 from tests.e2e.conftest import NARROW
 from tests.e2e.writing import Author
-from tests.registry.formats.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
+from tests.registry.formats.importers.corpus import LARGE_API, PUBLIC, SAMPLES_DIR, if_public, sample
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 Visit = Callable[..., Page]
@@ -47,15 +48,19 @@ def test_asyncapi_file_reaches_submission_in_three_forms(
     page.get_by_label("Name", exact=True).fill("App to vans")
     page.get_by_role("combobox", name="Consumer", exact=True).fill("customer-app")
     page.get_by_label("Criticality").select_option("medium")
+    page.get_by_label("Which envelope").select_option("none")
+    page.get_by_text("Optional details").click()
     page.get_by_label("What is the impact of an outage?").fill("Customers see no van on the map, and call.")
     page.get_by_label("How long may an outage last?").select_option("PT4H")
     page.get_by_label("How much data may be lost?").select_option("PT15M")
     page.get_by_label("How much data may be lost?").blur()
-    expect(page.get_by_text("Nothing: it is ready to be submitted for review.")).to_be_visible()
+    expect(page.locator("#missing")).to_have_count(0)
     picture(page, "import-answered")
-    page.get_by_role("button", name="Create integration").click()
+    page.get_by_role("button", name="Create the draft").click()
 
-    expect(page.get_by_text("You can submit it now, or add to it first.")).to_be_visible()
+    expect(page).to_have_url(re.compile("/integrations/app-to-vans/design/$"))
+    page.locator("#draft-bar").get_by_role("link", name="Submit…").click()
+    expect(page.get_by_role("dialog")).to_be_visible()
     expect(page.locator("#errors, #warnings")).to_have_count(0)
     page.get_by_label("What changed, and why").fill("First version, from the tracker's own description.")
     page.get_by_role("button", name="Submit, and sign later").click()
@@ -77,12 +82,14 @@ def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture:
     page.get_by_role("combobox", name="Provider", exact=True).fill("van-tracker")
     page.get_by_role("combobox", name="Consumer", exact=True).fill("delivery-planner")
     page.get_by_label("Criticality").select_option("high")
+    page.get_by_label("Which envelope").select_option("none")
+    page.get_by_text("Optional details").click()
     page.get_by_label("What is the impact of an outage?").fill("Streets stay dark.")
     page.get_by_label("How long may an outage last?").select_option("PT1H")
     page.get_by_label("How much data may be lost?").select_option("PT15M")
     page.get_by_label("How much data may be lost?").blur()
     expect(page.locator(".new-system")).to_have_count(0)
-    page.get_by_role("button", name="Create integration").click()
+    page.get_by_role("button", name="Create the draft").click()
 
     expect(page.get_by_text(re.compile("Fix .* before you submit it for review."))).to_be_visible()
     expect(page.locator("[name='topics.0.partitions']")).to_be_focused()
@@ -106,10 +113,30 @@ def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture:
     expect(page).to_have_url(re.compile("/review/"))
 
 
+def test_operations_are_chosen_on_the_first_screen(visit: Visit, violations: Violations, tmp_path: Path) -> None:
+    (tmp_path / LARGE_API).write_text(sample(LARGE_API))
+    page = visit("ann")
+    page.set_viewport_size({"width": 1366, "height": 768})
+    upload_file(page, tmp_path / LARGE_API)
+    chooser = page.get_by_role("region", name="Which operations")
+    expect(chooser).to_be_in_viewport(ratio=1)
+    page.get_by_label("All of Audit").check()
+    page.get_by_label("Filter the operations").fill("analytics /7")
+    expect(chooser.locator("label:visible")).to_have_count(1)
+    page.get_by_label("All of Analytics").click()
+    expect(chooser.locator("header")).to_contain_text("6 of 604")
+    expect(page.get_by_text("Taken from the file")).to_be_visible()
+    assert violations(page) == []
+    page.get_by_role("button", name="Create the draft").click()
+    page.wait_for_url("**/design/**")
+    assert len(get_current_draft("large").record.contracts[0].operations) == 6
+
+
 def test_source_view_explains_each_imported_line(visit: Visit, picture: Picture, violations: Violations) -> None:
     page = visit("ann")
     upload_file(page, SAMPLES_DIR / "orders.openapi.yaml")
-    page.locator("summary", has_text="Contracts").first.click()
+    page.get_by_text("Taken from the file").click()
+    page.locator(".ledger summary", has_text="Contracts").click()
     page.get_by_role("combobox", name="Consumer", exact=True).fill("customer-app")
     page.get_by_role("combobox", name="Consumer", exact=True).blur()
     expect(page.get_by_text("customer-app", exact=False).first).to_be_attached()
@@ -137,7 +164,7 @@ def test_pasted_text_is_imported_without_javascript(visit: Visit) -> None:
     page.get_by_role("button", name="Update preview").click()
     expect(page.get_by_role("combobox", name="Consumer", exact=True)).to_have_value("customer-app")
     page.get_by_label("Name", exact=True).fill("App to orders")
-    page.get_by_role("button", name="Create integration").click()
+    page.get_by_role("button", name="Create the draft").click()
     expect(page.get_by_text("Draft 0.1 of App to orders was created from pasted text.")).to_be_visible()
 
 
@@ -169,7 +196,7 @@ def test_import_pages_fit_a_narrow_window(visit: Visit, picture: Picture, violat
         if name == "new":
             page.get_by_label("File", exact=True).set_input_files(SAMPLES_DIR / "van-positions.asyncapi3.yaml")
             page.get_by_role("button", name="Continue").click()
-            page.get_by_role("heading", name="Questions").wait_for()
+            page.get_by_role("region", name="Questions").wait_for()
 
 
 def test_a_file_replaces_only_the_preselected_protocol(visit: Visit) -> None:

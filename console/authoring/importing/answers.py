@@ -10,7 +10,7 @@ from console.authoring.importing.matching import find_system_slug
 from console.forms.numbers import parse_number
 from registry.design.merge import Side
 from registry.design.record import labels
-from registry.design.record.base import MAX_LIST_LENGTH, format_duration
+from registry.design.record.base import format_duration
 from registry.design.record.overview import IntegrationType
 from registry.formats.importers import Role, Sides
 from registry.support import names
@@ -29,7 +29,6 @@ TEXT_FIELDS = (
     "through",
     "address",
     "protocol_name",
-    "paths",
     "topic",
 )
 SELECT_FIELDS = ("type", "described", "contract", "format", "main", "envelope", "kind", "written_by")
@@ -47,6 +46,8 @@ CHOICES = {
 }
 """Questions with a single choice: the value in the record, and its label."""
 MAX_ANSWER_LENGTH = 20_000
+MAX_TICKS = 2_000
+"""More than fit into a record, so that too many are refused, and not cut off."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,8 +79,6 @@ class Answers:
     format: str = ""
     main: str = ""
     only: tuple[str, ...] = ()
-    paths: str = ""
-    """Tags or paths that were typed in addition to those in `only`."""
     without: tuple[str, ...] = ()
     is_split: bool = False
     """Whether each heading in `only` becomes an integration of its own."""
@@ -113,7 +112,7 @@ class Answers:
                 values["spellings"][values[side]] = typed
         for name, choices in CHOICES.items():
             values[name] = values[name] if values[name] in dict(choices) else ""
-        selectors = post.getlist("only")[:MAX_LIST_LENGTH]
+        selectors = post.getlist("only")[:MAX_TICKS]
         values["only"] = tuple(selector[:300].replace("\x00", "") for selector in selectors)
         values["accepted"] = set(post.getlist("accept"))
         values["ticked_lines"] = set(map(parse_number, " ".join(post.getlist("setting")).split()))

@@ -6,13 +6,13 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from console.authoring.importing import dropped_items, event_answers, graphql_ticks, matching, repeated_imports
+from console.authoring.importing import dropped_items, event_answers, matching, operation_ticks, repeated_imports
 from console.authoring.importing.answers import Answers
 from console.authoring.importing.overruling import Overruling
 from registry.design import diff
 from registry.design.merge import Conflict
 from registry.design.record import SECTIONS, DesignRecord, documents
-from registry.design.record.findings import Problem
+from registry.design.record.findings import InvalidRecord, Problem
 from registry.formats import importers
 from registry.formats.importers import Description, ImportOptions, ImportResult, Role, Sides, updates
 from registry.formats.importers.base_urls import PlacedUrl, drop_url_guesses, place_base_urls
@@ -49,6 +49,8 @@ class Preview:
     """By pointer, the names of the draft's items that only an earlier file had."""
     differences: list[str]
     """Sentences on where the file differs from what the person has typed."""
+    has_too_many: bool
+    """Whether fewer operations have to be chosen. Until then, nothing can be saved."""
 
     @property
     def document(self) -> dict[str, Any]:
@@ -152,9 +154,10 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
     before = draft.record if draft else None
     effective = answers
     parsed = _read(upload, Answers(format=answers.format) if is_first else answers)
-    if draft and is_first and parsed.format == "graphql":
-        effective = replace(effective, only=graphql_ticks.recall_ticks(draft, parsed))
-        parsed = _read(upload, effective) if effective.only else parsed
+    if draft and is_first and parsed.offers and (ticks := operation_ticks.recall_ticks(draft, parsed)):
+        ticked_part = _read(upload, replace(effective, only=ticks))
+        if parsed.format == "graphql" or any(offer.is_selected for offer in ticked_part.offers):
+            effective, parsed = replace(effective, only=ticks), ticked_part
     guessed = importers.guess_sides(parsed)
     document = parsed.document
     if guessed is not None:
@@ -210,9 +213,17 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
     if ticked and not (before and before.overview.type):
         document = _add_implied_type(document)
     ticked_record = before
-    if before and (unticked := graphql_ticks.list_unticked(before, parsed, effective.contract, effective.only)):
+    if before and (unticked := operation_ticks.list_unticked(before, parsed, effective.contract, effective.only)):
         ticked_record = dropped_items.remove_items(before, unticked)
-    merged = importers.merge(documents.dump(ticked_record) if ticked_record else {}, document, take=effective.take)
+    kept = documents.dump(ticked_record) if ticked_record else {}
+    has_too_many = operation_ticks.selects_too_many(parsed)
+    try:
+        merged = importers.merge(kept, document, take=effective.take)
+        documents.parse(merged.document)
+    except InvalidRecord:
+        if not (parsed.offers and operation_ticks.overfills(kept, document)):
+            raise
+        merged, has_too_many = importers.merge(kept, {}), True
     if before and parsed.descriptions:
         merged = replace(merged, document=protect_merged(merged.document, document))
     record = documents.parse(merged.document)
@@ -231,7 +242,16 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
         environments=environments,
         dropped=dropped,
         differences=overruling.differences,
+        has_too_many=has_too_many,
     )
+
+
+def build_first_preview(upload: Upload, answers: Answers, draft: Revision | None) -> Preview:
+    """If a newer file doesn't fit into the draft, the operations that the draft already has are ticked."""
+    preview = build_preview(upload, answers, draft, is_first=True)
+    if draft and preview.has_too_many and (ticks := operation_ticks.list_used(draft.record, preview.parsed)):
+        return build_preview(upload, replace(preview.answers, only=ticks, take={}), draft)
+    return preview
 
 
 def _propose_answers(
@@ -267,9 +287,8 @@ def _read(upload: Upload, answers: Answers, systems: Mapping[str, Mapping[str, s
     contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.sides.own, answers.sides.other)]
     emails = re.findall(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", " ".join(contacts))
     domain = next((owner for email in emails if (owner := importers.guess_domain(email, []))), "")
-    only = (*answers.only, *uploads.split_selection(answers.paths))
     sides = answers.sides if answers.sides.own else Sides()
-    options = ImportOptions(only=only, without=answers.without, main=answers.main, sides=sides, domain=domain)
+    options = ImportOptions(only=answers.only, without=answers.without, main=answers.main, sides=sides, domain=domain)
     options = replace(options, ticked_lines=answers.ticked_lines)
     parsed = uploads.read(bytes(upload.content), upload.filename, answers.format or upload.format, options)
     return keep_stated_values(parsed)

@@ -18,9 +18,9 @@ from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
 from console.authoring.importing import (
     first_answers,
-    graphql_ticks,
     import_preview,
     live_settings,
+    operation_ticks,
     questions,
     summaries,
 )
@@ -37,6 +37,7 @@ from console.forms.uploads import read_upload
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count, join_words
+from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check, merge_equal_findings
@@ -59,6 +60,7 @@ CONTRADICTED = "Nothing was saved: a ticked suggestion contradicts another value
 DISAGREES = "Where you kept the draft's values, the design record and the API description now disagree."
 UNREAD = "Some text about settings was not understood. It is quoted in the margin: enter those values yourself."
 UNTICKED = "Values that you didn't tick are only kept as text. Services don't apply them."
+TOO_MANY = f"Nothing was saved. Tick what this integration uses: a contract takes up to {MAX_LIST_LENGTH} operations."
 UNNAMED = "Nothing was saved: the name of a system needs a letter or a digit."
 
 
@@ -143,10 +145,11 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
     if unread and not errors:
         messages.warning(request, f"{created} {UNREAD}")
         return redirect(build_field_url(integration, unread[0].path))
-    messages.success(request, f"{created} {_describe_next_step(errors)}")
     if errors:
+        messages.success(request, f"{created} {_describe_next_step(errors)}")
         return redirect(build_field_url(integration, errors[0].path))
-    return redirect("submit", integration.slug)
+    messages.success(request, created)
+    return redirect("design", integration.slug)
 
 
 def _create_each(request: PageRequest, previews: list[Preview]) -> HttpResponse:
@@ -190,8 +193,6 @@ def _store_references(preview: Preview, *, by: Person) -> None:
 
 def _describe_next_step(errors: list[Finding]) -> str:
     """Say in one sentence what to do next."""
-    if not errors:
-        return "You can submit it now, or add to it first."
     if len(errors) == 1:
         return "Fix this error before you submit it for review."
     return f"Fix {len(errors)} errors before you submit it for review. They are shown in the margin."
@@ -275,12 +276,15 @@ def _preview_or_save(
     else:
         answers = Answers(format=upload.format) if draft else first_answers.recall_answers(request, upload)
     try:
-        preview = import_preview.build_preview(upload, answers, draft, is_first=is_first)
+        build = import_preview.build_first_preview if is_first else import_preview.build_preview
+        preview = build(upload, answers, draft)
     except Invalid as error:
         return _render_page(request, upload, answers, draft, problems=error.problems)
     # When htmx refreshes the preview, it also sends the last pressed button.
     if not saves or request.htmx:
         return _render_preview(request, preview, draft)
+    if preview.has_too_many:
+        return _render_preview(request, preview, draft, notice=TOO_MANY)
     if preview.contradictions or "" in preview.answers.spellings:
         return _render_preview(request, preview, draft, notice=CONTRADICTED if preview.contradictions else UNNAMED)
     return _save_import(request, preview, draft) if draft else _create_integration(request, preview)
@@ -347,9 +351,14 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         preview.before, preview.record, verdict=verdict, slug=draft.integration.slug if draft else ""
     )
     comparison.view.stored_files = preview.before.attachments if preview.before else ()
+    setting_groups = live_settings.list_groups(preview)
+    taken_settings = [group for group in setting_groups if not group.needs_ticks]
     context: dict[str, Any] = {
         "preview": preview,
-        "setting_groups": live_settings.list_groups(preview),
+        "open_settings": [group for group in setting_groups if group.needs_ticks],
+        "taken_settings": taken_settings,
+        "setting_count": sum(len(group.lines) for group in taken_settings),
+        "guess_count": sum(note.kind == "guessed" for note in preview.parsed.understood),
         "verdict": verdict,
         "label": importers.get_label(preview.parsed.format),
         "understood": summaries.list_imported_sections(preview.parsed, preview.imported),
@@ -365,8 +374,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "new_systems": new_systems,
         "team_questions": questions.list_team_questions(preview, new_systems.values(), by=get_user(request)),
         "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
-        "graphql_boxes": graphql_ticks.list_boxes(preview.parsed, preview.answers.only),
-        "operations": sum(group.count for group in preview.parsed.groups),
+        "choice": operation_ticks.build_choice(preview.parsed, preview.answers.only),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)
 

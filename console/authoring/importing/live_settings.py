@@ -1,4 +1,4 @@
-"""The values of an imported file that services will follow, with which every preview begins."""
+"""The values of an imported file that services will follow."""
 
 import re
 from collections import defaultdict

@@ -9,6 +9,7 @@ from console.authoring.importing.import_preview import Preview
 from registry.access import permissions
 from registry.models import Person, System
 
+OPTIONAL = ("slug", "project")
 UNSEEN = ("kind", "written_by", "protocol_name", "contract")
 """The answers of *New integration* that are changed there, and not in the preview."""
 
@@ -18,6 +19,7 @@ class Questions:
     """The names of the preview's fields."""
 
     unanswered: list[str]
+    optional: list[str]
     answered: list[str]
     hidden: dict[str, str]
 
@@ -42,7 +44,7 @@ def arrange(answers: Answers, preview: Preview | None, *, is_new: bool) -> Quest
     if preview and (preview.parsed.format in matching.TWO_SIDED_FORMATS or answers.described == "consumer"):
         open_names.append("described")
     if not is_new:
-        return Questions(open_names, [], {})
+        return Questions(open_names, [], [], {})
     stated = preview.parsed.document.get("overview", {}) if preview else {}
     open_names += ["name", "slug", *(name for name in ("criticality", "project") if name not in stated)]
     if not preview or preview.asks_for_purpose:
@@ -57,8 +59,10 @@ def arrange(answers: Answers, preview: Preview | None, *, is_new: bool) -> Quest
     if not preview:
         hidden |= {f"team:{slug}": team for slug, team in answers.teams.items()}
         hidden |= {f"external:{slug}": "on" for slug in answers.external}
-    unanswered_names = [name for name in open_names if name not in answered_names]
-    return Questions(unanswered_names, answered_names, {name: text for name, text in hidden.items() if text})
+    unanswered_names = [name for name in open_names if name not in (*answered_names, *OPTIONAL)]
+    optional_names = [name for name in OPTIONAL if name in open_names and name not in answered_names]
+    kept_answers = {name: text for name, text in hidden.items() if text}
+    return Questions(unanswered_names, optional_names, answered_names, kept_answers)
 
 
 def list_team_questions(preview: Preview, new_systems: Collection[System], *, by: Person) -> list[TeamQuestion]:

@@ -45,6 +45,20 @@ class Group:
     """The heading above a heading."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Offer:
+    """One operation, channel or service that a person can choose."""
+
+    selector: str
+    """What selects it in `ImportOptions.only`."""
+    name: str
+    is_selected: bool
+    group: str = ""
+    method: str = ""
+    summary: str = ""
+    contract: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Suggestion:
     """A line of a design document, the operation that it seems to state, and a record with only that."""
@@ -135,6 +149,7 @@ class ImportResult:
     """By slug, the names of systems as the file writes them."""
     stated_urls: frozenset[str] = frozenset()
     """The base URLs whose environment the file names. That of the others is a guess."""
+    offers: tuple[Offer, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

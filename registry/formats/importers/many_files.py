@@ -41,9 +41,12 @@ def read_folder(folder: Folder, format: str | None = None, options: ImportOption
     # The preview offers the operations of GraphQL or other groups, never both.
     is_graphql = results[0][1].format == "graphql"
     groups = sum((imported.groups for _, imported in results if (imported.format == "graphql") == is_graphql), ())
+    offers = sum((imported.offers for _, imported in results if (imported.format == "graphql") == is_graphql), ())
     names = list_service_names(options.only)
     if chosen := [main for main, imported in results if _has_service(imported, names)]:
         results = [(main, imported) for main, imported in results if main in chosen or imported.format != "proto"]
+        services = {group.name for group in groups}.difference(names)
+        offers = tuple(replace(offer, is_selected=False) if offer.selector in services else offer for offer in offers)
     combined, *others = (imported for _, imported in results)
     for (main, _), other in zip(results[1:], others, strict=True):
         combined = _combine(combined, other, main.path)
@@ -52,7 +55,7 @@ def read_folder(folder: Folder, format: str | None = None, options: ImportOption
     choices = tuple(sorted(kinds, key=lambda path: (kinds[path], path))[:MAX_MAIN_FILES])
     if not is_graphql:
         groups = groups[:MAX_GROUPS]
-    return replace(_add_notes(combined, unused), main_files=choices, groups=groups)
+    return replace(_add_notes(combined, unused), main_files=choices, groups=groups, offers=offers)
 
 
 def _has_service(imported: ImportResult, names: set[str]) -> bool:

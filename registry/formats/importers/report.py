@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from .base import DescribedApi, Group, ImportResult, Kind, Note, Path
+from .base import DescribedApi, Group, ImportResult, Kind, Note, Offer, Path
 from .invalid_values import drop_invalid_values
 from .reference.entries import Entry
 
@@ -56,6 +56,7 @@ class ImportReport:
         *,
         title: str = "",
         groups: Iterable[Group] = (),
+        offers: Iterable[Offer] = (),
         reference: Callable[[], Iterable[Entry]] | None = None,
         build_api: Callable[[], DescribedApi] | None = None,
     ) -> ImportResult:
@@ -71,6 +72,7 @@ class ImportReport:
             reference,
             build_api,
             stated_urls=frozenset(self.stated_urls),
+            offers=tuple(offers),
         )
 
     def _add(self, notes: list[Note], path: Path, target: str, text: str, kind: Kind) -> None:

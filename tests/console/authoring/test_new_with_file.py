@@ -200,7 +200,7 @@ def test_the_preview_marks_a_new_system_as_run_by_another_company(browser):
 
 def test_a_file_without_live_settings_has_no_card_for_them(browser):
     page = BeautifulSoup(upload_file(browser, DOCUMENT, "cards.md").content, "lxml")
-    assert page.select("#live-settings")[0].has_attr("hidden")
+    assert page.select("#decisions > *") == []
 
 
 def test_an_update_begins_with_what_it_breaks(browser, approved, ann):
@@ -211,4 +211,4 @@ def test_an_update_begins_with_what_it_breaks(browser, approved, ann):
     assert read_outcome(page) == ""
     page = resubmit(browser, page, all="theirs")
     assert read_outcome(page).startswith("Breaking in 1 place.")
-    assert text(page).index("Breaking in") < text(page).index("Questions")
+    assert text(page).index("Breaking in") < text(page).index("Conflicts between")

@@ -13,7 +13,7 @@ from registry.design.record.contracts import Definition, ExchangeType
 from registry.design.record.protocols import get_traits
 from registry.design.record.websockets import CONNECTION_FIELDS
 
-from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
+from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Offer, Path, Role, accept_nothing
 from ..coercion import (
     as_dict,
     as_list,
@@ -114,11 +114,17 @@ class _AsyncApiReader:
             document,
             title=title,
             groups=groups if len(groups) > 1 else (),
+            offers=[self.build_offer(channel, selected) for channel in channels],
             reference=lambda: iter_entries(
                 self.source, [(channel.address, channel.value, channel.uses) for channel in channels]
             ),
             build_api=lambda: self.build_api(channels, selected),
         )
+
+    def build_offer(self, channel: Channel, selected: set[Path]) -> Offer:
+        summary = to_line(channel.value.get("summary") or channel.value.get("description"), 100) or ""
+        address = channel.address
+        return Offer(selector=address, name=address, is_selected=channel.path in selected, summary=summary)
 
     def build_api(self, channels: list[Channel], selected: set[Path]) -> DescribedApi:
         builder = MessageApiBuilder(self.source, self.messages)

@@ -13,7 +13,7 @@ from registry.design.definitions.graphql_operations import name_operations
 from registry.design.definitions.syntax_problems import ParseError
 from registry.design.record.base import MAX_LIST_LENGTH
 
-from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path
+from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Offer, Path
 from ..coercion import to_line
 from ..reading.files import refuse
 from ..reference.graphql import iter_entries
@@ -22,6 +22,7 @@ from .graphql_excerpts import list_type_names, write_used_part
 
 EXTENSIONS = (".graphql", ".graphqls", ".gql")
 MAX_OPERATIONS = 10_000
+GROUP_TITLES = {"query": "Queries", "mutation": "Mutations", "subscription": "Subscriptions"}
 EXCERPT_COMMENT = "# An excerpt: the scalars stand for types that the API description declares in full."
 _IMPORT = re.compile(r"""\s*#\s*import\b[^"']*["']([^"']+\.\w+)["']""")
 
@@ -79,6 +80,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     imported = report.finish(
         "graphql",
         {"overview": {"type": "synchronous"}, "contracts": [contract]},
+        offers=_iter_offers(offered, selected),
         reference=lambda: iter_entries(document),
         build_api=lambda: DescribedApi(GraphqlApi(document), unselected),
     )
@@ -92,6 +94,20 @@ def list_ticks(only: Iterable[str]) -> set[str]:
 
 def _format_title(operation: graphql.Operation) -> str:
     return f"{operation.kind} {operation.real_name or operation.name}"
+
+
+def _iter_offers(offered: list[graphql.Operation], selected: list[graphql.Operation]) -> Iterator[Offer]:
+    selected_titles = set(map(_format_title, selected))
+    for operation in offered:
+        title = _format_title(operation)
+        yield Offer(
+            selector=title,
+            name=operation.real_name or operation.name,
+            is_selected=title in selected_titles,
+            group=GROUP_TITLES[operation.kind],
+            method=operation.kind,
+            summary=to_line(operation.doc, 100) or "",
+        )
 
 
 def _select(offered: list[graphql.Operation], only: tuple[str, ...]) -> dict[str, graphql.Operation]:

@@ -33,7 +33,7 @@ from .error_responses import ErrorResponses
 from .hints import find_policy_hints, list_common_hints
 from .interfaces import build_http_api
 from .omissions import Omissions
-from .paths import Operation, build_groups, iter_callbacks, list_operations, select_operations
+from .paths import Operation, build_groups, iter_callbacks, iter_offers, list_operations, select_operations
 from .purpose import extract_purpose
 from .schemas import ONE_EXAMPLE, Schemas, find_example_problem, mask_secrets
 from .servers import read_base_urls
@@ -114,6 +114,10 @@ class OpenApiReader:
             document,
             title=to_line(self.info.get("title"), 100) or "",
             groups=build_groups(offered),
+            offers=[
+                *iter_offers(self.paths, self.options.only, self.name),
+                *iter_offers(self.webhooks, self.options.only, f"{self.name}-webhooks"),
+            ],
             reference=lambda: iter_entries(self.source, [*self.paths, *self.webhooks, *callbacks]),
             build_api=lambda: build_http_api(self.source, [*self.paths, *self.webhooks], self.options.only),
         )

@@ -10,7 +10,7 @@ from typing import Any
 
 from registry.design.record.base import MAX_LIST_LENGTH
 
-from ..base import Group, Path
+from ..base import Group, Offer, Path
 from ..coercion import METHODS, as_dict, as_list, to_line
 from ..reading.source import Source
 from ..report import ImportReport
@@ -196,6 +196,26 @@ def get_tags(operation: Operation) -> set[str]:
     return {to_line(tag, 100) or "" for tag in as_list(operation.value.get("tags"))[:MAX_TAGS]} - {""}
 
 
+def iter_offers(operations: list[Operation], only: tuple[str, ...], contract: str) -> Iterator[Offer]:
+    """Each operation stands under its first tag, or else under the beginning of its path."""
+    selected_ids = set(map(id, select_operations(operations, only)))
+    for depth in (1, 2, 3, 4):
+        prefixes = [_get_prefix(operation.template, depth) for operation in operations]
+        if len(set(prefixes)) > 1:
+            break
+    for operation, prefix in zip(operations, prefixes, strict=True):
+        first_tag = to_line(next(iter(as_list(operation.value.get("tags"))), None), 100)
+        yield Offer(
+            selector=_format_call(operation),
+            name=(operation.template or operation.name)[:200],
+            is_selected=id(operation) in selected_ids,
+            group=(first_tag or prefix) if operation.template else "Webhooks",
+            method=operation.verb.upper(),
+            summary=to_line(operation.value.get("summary"), 100) or "",
+            contract=contract,
+        )
+
+
 def build_groups(operations: list[Operation]) -> list[Group]:
     """Group the operations by tag, or by the beginning of their paths if they have no tags.
 
@@ -243,7 +263,7 @@ def _group_by_name(operations: list[Operation], names: list[str]) -> dict[str, l
 
 
 def _format_call(operation: Operation) -> str:
-    return f"{operation.verb.upper()} {operation.template}"[:200]
+    return f"{operation.verb.upper()} {operation.template or operation.name}"[:200]
 
 
 def _get_prefix(template: str, depth: int) -> str:

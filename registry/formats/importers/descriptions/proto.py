@@ -9,7 +9,7 @@ from registry.design.definitions import proto
 from registry.design.definitions.proto import Method, Service
 from registry.design.record.base import MAX_LIST_LENGTH
 
-from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Note
+from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Note, Offer
 from ..coercion import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
 from ..reading.files import refuse
 from ..reference.proto import iter_entries
@@ -66,6 +66,7 @@ class _ProtoReader:
             document,
             title=self.parsed.package if events else "",
             groups=[Group(service.name, len(service.methods)) for service in services],
+            offers=[_build_offer(service, is_selected=not chosen or service.name in names) for service in services],
             reference=lambda: iter_entries(files),
             build_api=lambda: DescribedApi(ProtoApi(files, events), unselected),
         )
@@ -151,6 +152,12 @@ class _ProtoReader:
                 self.report.note_left_out(
                     (method.at.line, service.name, method.name), f"{name[:100]} is not declared in this file."
                 )
+
+
+def _build_offer(service: Service, *, is_selected: bool) -> Offer:
+    """The methods of a service stay together, as in its definition."""
+    methods = to_line(", ".join(method.name for method in service.methods), 100) or ""
+    return Offer(selector=service.name, name=service.name, is_selected=is_selected, summary=methods)
 
 
 def format_signature(method: Method) -> str:

@@ -76,8 +76,8 @@ def test_the_preview_asks_for_a_urls_environment_and_shows_the_approvals_that_it
     client.force_login(ann)
     approval = "## Approval\n\n| Role | Name | Date | Signature |\n|--|--|--|--|\n| Approver | Zed | | After a test |"
     page = upload_file(client, CONTRACT + ENDPOINT.replace("uat.example.com", "127.0.0.1") + approval, "a.md")
-    assert "each URL for? https://127.0.0.1" in select_text(page, "#live-settings")
-    assert "After a test" in select_text(page, "section[aria-labelledby=not-kept]")
+    assert "each URL for? https://127.0.0.1" in select_text(page, "#decisions")
+    assert "After a test" in select_text(page, "#not-kept")
     assert not page.context["preview"].record.notes
 
 

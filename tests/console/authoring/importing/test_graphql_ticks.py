@@ -31,7 +31,7 @@ def list_titles():
 
 
 def list_ticked(page):
-    return [read_text(box.parent) for box in page.select("[name=only][checked]")]
+    return [box["value"] for box in page.select("[name=only][checked]")]
 
 
 def keep_by_hand(names, by):
@@ -74,7 +74,8 @@ def test_a_large_schema_offers_every_operation_and_names_a_lost_one(catalog, ann
     import_schema(client, OLD, ["mutation pay"])
     _, page = open_preview(client, "type Query {" + " ".join(f"field{number}: ID" for number in range(300)) + "}")
     assert len(page.select("[name=only]")) == 301
-    assert list_ticked(page) == ["mutation pay not in this file"]
+    assert list_ticked(page) == ["mutation pay"]
+    assert "Not in this file" in read_text(page.select_one("details:has([name=only][checked]) summary"))
     assert page.select_one("[data-rating=breaking]")
 
 

@@ -180,6 +180,7 @@ def test_form_answers_are_saved_in_the_record_and_audit_log(browser: Client) -> 
         impact="Nobody sees a van.",
         rto="PT4H",
         rpo="PT15M",
+        envelope="none",
         create="1",
     )
     assert response["Location"].startswith("/integrations/orders-to-vans/design/?edit=deduplication.strategy")
@@ -251,11 +252,11 @@ def test_htmx_preview_refresh_never_creates_an_integration(browser: Client) -> N
 @pytest.mark.parametrize("name", [LARGE_API, *if_public("openapi3-flagsmith-800kB.yaml")])
 def test_large_api_imports_only_selected_groups(browser: Client, name: str) -> None:
     page = upload_file(browser, sample(name))
-    assert "604 in the file, at most 200 per contract" in text(page) or "operations: " in text(page)
+    assert "Tick some of 604" in text(page)
     filtered_page = resubmit(browser, page, only=["Audit", "Analytics"])
     [contract] = filtered_page.context["preview"].record.contracts
     assert len(contract.operations) == 9
-    assert len(filtered_page.content) < 200_000
+    assert len(filtered_page.content) < 300_000
 
 
 # --- the file itself --------------------------------------------------------------------------------------------------

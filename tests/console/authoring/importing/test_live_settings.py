@@ -55,15 +55,15 @@ def browser(ann, catalog):
 @pytest.mark.parametrize(
     "content", [DOCKS, "schema_version: 1\ncontracts: [{policy: {timeouts: {total_ms: 1800000}}}]"]
 )
-def test_a_description_or_a_record_begins_with_its_live_settings(browser, content):
-    first_section = parse(upload_file(browser, content).content).select_one(".bringing section")
-    assert "Total timeout: 30 min" in read_text(first_section)
+def test_a_description_or_a_record_folds_its_live_settings(browser, content):
+    fold = parse(upload_file(browser, content).content).select_one("#taken-settings:not([open])")
+    assert "Total timeout: 30 min" in read_text(fold)
 
 
 def test_a_remark_is_quoted_once_and_its_values_take_one_tick(browser):
     page = upload_file(browser, LIMITED, "a.md")
     assert text(page).partition("All fields of the new draft")[0].count("until March") == 1
-    assert "aren't ticked" in text(page)
+    assert "Without a tick, they stay text" in text(page)
     [box] = parse(page.content).select("[data-ticks-all]")
     [contract] = resubmit(browser, page, setting=box["value"]).context["preview"].document["contracts"]
     assert contract["idempotent"]
