@@ -60,7 +60,7 @@ def test_asyncapi_file_reaches_submission_in_three_forms(
 
     expect(page).to_have_url(re.compile("/integrations/app-to-vans/design/$"))
     page.locator("#draft-bar").get_by_role("link", name="Submit…").click()
-    expect(page.get_by_role("dialog")).to_be_visible()
+    expect(page.get_by_label("What changed, and why")).to_be_visible()
     expect(page.locator("#errors, #warnings")).to_have_count(0)
     page.get_by_label("What changed, and why").fill("First version, from the tracker's own description.")
     page.get_by_role("button", name="Submit, and sign later").click()

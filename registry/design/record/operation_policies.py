@@ -5,7 +5,7 @@ from urllib.parse import quote, urlsplit
 
 from .contracts import Contract, Operation
 from .derived_values import list_named_operations
-from .policy import OperationPolicy
+from .policy import OperationPolicy, Retry, Timeouts
 
 _PARAMETER = re.compile(r"(?:\{[^{}/]*\})+")
 
@@ -16,6 +16,15 @@ def find_operation(contract: Contract, overrides: OperationPolicy) -> Operation 
         if operation.name == overrides.operation and operation.path:
             return operation
     return Operation(name=overrides.operation, path=overrides.path) if overrides.path else None
+
+
+def guards_unlisted_write(contract: Contract, overrides: OperationPolicy) -> bool:
+    """Whether a policy only forbids retries on a path that the contract doesn't list, as an import writes it."""
+    if contract.protocol != "rest" or not overrides.path or overrides.idempotent is not False:
+        return False
+    if overrides.retry != Retry(max_retries=0) or overrides.timeouts != Timeouts():
+        return False
+    return all(operation.name != overrides.operation for operation in contract.operations)
 
 
 def narrow_to_operation(contract: Contract, overrides: OperationPolicy) -> Contract:

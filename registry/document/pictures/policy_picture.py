@@ -11,7 +11,12 @@ from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.durations import format_ms
-from registry.design.record.operation_policies import find_operation, list_ordinary_operations, list_own_policies
+from registry.design.record.operation_policies import (
+    find_operation,
+    guards_unlisted_write,
+    list_ordinary_operations,
+    list_own_policies,
+)
 from registry.design.record.policy import OperationPolicy, Policy, Retry
 from registry.design.record.retried_failures import TOO_MANY_REQUESTS, find_retried
 from registry.design.streams import has_only_streams, is_stream, list_streams
@@ -182,6 +187,8 @@ def _list_own_calls(contract: Contract) -> dict[str, _Calls]:
             label = operation.graphql_title
         elif contract.protocol == "graphql":
             label = f"Every query and mutation sent to {operation.path}" if operation.path else ""
+        elif guards_unlisted_write(contract, overrides):
+            name, label = "unlisted writes", "Unlisted writes"
         if label and not is_stream(contract, operation):
             calls[name] = _Calls(label, policy, repeats.is_repeated(repeats.build_call(contract, operation, overrides)))
     return calls

@@ -27,6 +27,7 @@ from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 from registry.document.reading import contents, diagrams, field_descriptions, operation_headers, rendering, tables
 from registry.document.reading.canvas import Canvas
+from registry.document.reading.unlisted_writes import render_operation_policies
 from registry.formats.exporters.event_examples import format_example
 from registry.models import Revision
 from registry.support.shortening import shorten
@@ -57,6 +58,7 @@ register.simple_tag(list_further_metrics)
 register.simple_tag(contents.list_interfaces)
 register.simple_tag(field_descriptions.render_descriptions, name="field_descriptions")
 register.simple_tag(tables.draw_row_buttons, name="row_buttons")
+register.simple_tag(render_operation_policies, name="draw_operation_policies")
 register.simple_tag(diagrams.render_diagram, name="diagram")
 
 
