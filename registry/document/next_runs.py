@@ -25,7 +25,7 @@ class Preview:
 
 
 def build_preview(timing: Timing, now: datetime) -> Preview:
-    timetable = due_times.read(timing)
+    timetable = due_times.read_draft(timing)
     preview = Preview()
     since = now if timetable.has_times else now - due_times.DAY
     runs = [run for run in timetable.list_runs(now, now) if run.scheduled_at > since][:NEXT_RUNS]

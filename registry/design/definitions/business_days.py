@@ -1,5 +1,6 @@
 """Business days: Monday to Friday, or those of a calendar of the `holidays` package, which is only loaded for one."""
 
+import contextlib
 import re
 import warnings
 from datetime import date, timedelta
@@ -65,6 +66,24 @@ def _load_year(calendar: str, year: int) -> _Year:
         raise UnknownYear
     days = map(date.fromordinal, range(date(year, 1, 1).toordinal(), date(year + 1, 1, 1).toordinal()))
     return _Year(frozenset(listed), frozenset(filter(listed.is_working_day, days)))
+
+
+@lru_cache(maxsize=256)
+def list_differing_regions(calendar: str, year: int) -> dict[str, str]:
+    """Return the calendars of a country's regions by their names, if any has other business days than the country."""
+    import holidays
+
+    if not calendar or "-" in calendar:
+        return {}
+    country = getattr(holidays, calendar)
+    names = {code: name for name, code in reversed(country.subdivisions_aliases.items())}
+    regions = {names.get(code, code): find_calendar(f"{calendar}-{code}") for code in country.subdivisions}
+    regions = {name: region for name, region in regions.items() if region}
+    with contextlib.suppress(UnknownYear):
+        shared_days = _load_year(calendar, year).business_days
+        if any(_load_year(region, year).business_days != shared_days for region in regions.values()):
+            return regions
+    return {}
 
 
 def is_holiday(day: date, calendar: str) -> bool:

@@ -20,6 +20,12 @@ _PLACE = rf"(?:{_ORDINAL}[ -](?:to[ -])?last|last|{_ORDINAL})"
 _EACH = r"(?:on |every |each )?"
 _MONTHLY = r"(?:monthly )?(?:on )?(?:the )?"
 _MONTH = r"(?:of )?(?:a|the|each|every)? ?month"
+_MIXED_PLACES = re.compile(
+    r"(?P<before>[^;]*?)\b(?P<numbers>\d\d?(?:st|nd|rd|th)(?:(?:,|,? and)(?: the)? \d\d?(?:st|nd|rd|th)){0,8}),? and "
+    rf"(?:the )?last (?P<unit>{BUSINESS_DAY}|weekday)s?(?: (?:of|in) (?:a |the |each |every )?month)?(?![^;]* of )"
+    r"(?P<after>[^;]*)",
+    re.IGNORECASE,
+)
 _MONTHS_IN = {"month": 1, "quarter": 3, "year": 12}
 
 
@@ -59,6 +65,19 @@ def parse_weekdays(text: str) -> set[int]:
     if not re.fullmatch(rf"{WEEKDAY}s?(?:(?: and|,| or)* {WEEKDAY}s?)*", day_names):
         return set()
     return {_NUMBERS[name] for name in re.findall(WEEKDAY, day_names)}
+
+
+def list_mixed_meanings(text: str) -> list[str]:
+    """In `15th and last business day`, the 15th may be a date. Return the text with each meaning spelled out."""
+    match = _MIXED_PLACES.search(text)
+    if match is None:
+        return []
+    meanings = []
+    for counted_unit in ("", f" {match['unit']}"):
+        parts = (f"{match['numbers']}{counted_unit}", f"last {match['unit']}")
+        spelled = "; ".join(f"{match['before'].lstrip()}{part} of the month{match['after']}" for part in parts)
+        meanings.append(text.replace(match[0].lstrip(), spelled))
+    return meanings
 
 
 def _parse_fortnight(text: str) -> DayRule | None:

@@ -3,7 +3,7 @@
 import contextlib
 from collections import deque
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime, time, timedelta
 from enum import StrEnum
 from functools import lru_cache
@@ -231,12 +231,22 @@ def read(timing: Timing) -> Timetable:
     calendar = business_days.find_calendar(timing.holiday_calendar) if timing.holiday_calendar else ""
     text = timing.schedule
     has_times = not text or schedules.read(text, calendar).is_understood
+    has_several_untimed_parts = False
     if not has_times and (timing.deadline or timing.is_extended):
-        text += " at 00:00"
+        text = f"{timing.schedule} at 00:00"
+        if not schedules.read(text, calendar).is_understood:
+            text, has_several_untimed_parts = schedules.add_midnights(timing.schedule, calendar), True
     schedule = schedules.read(text, calendar)
     if schedule.is_by_clock and not schedule.zone:
         schedule = schedules.read(f"{text} {rule.zone_key}", calendar)
+    if has_several_untimed_parts:
+        schedule = replace(schedule, is_extended=True)
     return Timetable(timing, schedule, rule, has_times, _count_runs_a_day(schedule))
+
+
+def read_draft(timing: Timing) -> Timetable:
+    """Read a schedule as it will be read once its deadline is typed."""
+    return read(timing if timing.deadline else timing._replace(file_expected=timing.file_expected or "each_day"))
 
 
 def _count_runs_a_day(schedule: schedules.Schedule) -> int:

@@ -18,6 +18,7 @@ _BARE_DATE = re.compile(
     r"\{[^{}]*\}|<[^<>]*>|(?P<date>(?i:(?:DD[-_.]?MM|MM[-_.]?DD)[-_.]?(?:YY|CC)?YY|(?:YY|CC)?YY[-_.]?MM[-_.]?DD"
     r"|HH(?:24)?[-_.]?M[MI](?:[-_.]?SS)?)|(?:YYYY|yyyy|CCYY)[-_]?MM)"
 )
+_BARE_COUNTER = re.compile(r"(?<![A-Za-z])(?:N{2,9}|n{2,9}|#{2,9})(?![A-Za-z#])")
 _ANY_DATE = re.compile(r"(?<!\d)20\d\d[-_.]?(?:0[1-9]|1[0-2])[-_.]?[0-3]\d")
 _DIGITS = {"Y": r"20\d\d", "j": r"\d{3}", "b": "[A-Za-z]{3}"} | dict.fromkeys("ymdVHMS", r"\d\d")
 _LOOSE_DATE = r"(20\d\d)[-_.]?(\d\d)[-_.]?(\d\d)"
@@ -88,6 +89,11 @@ def read(pattern: str) -> FilePattern:
     if re.search(r"[/\\]", _PARTS.sub(lambda match: match[0] if match["plain"] else "", pattern)):
         problems.append(("it contains a folder", "Move the folder to the location."))
     return FilePattern(tuple(parts), tuple(dict.fromkeys(problems)))
+
+
+def find_bare_counter(pattern: str) -> re.Match[str] | None:
+    """Find letters such as NNN outside placeholders and dates."""
+    return _BARE_COUNTER.search(_BARE_DATE.sub(lambda part: "_" * len(part[0]), pattern))
 
 
 def _find_problems(kind: str, text: str) -> Iterator[tuple[str, str]]:

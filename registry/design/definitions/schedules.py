@@ -119,6 +119,20 @@ def read(text: str, calendar: str = "") -> Schedule:
     )
 
 
+def add_midnights(text: str, calendar: str) -> str:
+    """Give each part that names only days a time, so that it can be read."""
+    parts = []
+    for part in text.split(";"):
+        without_zone, _, _ = _split_zone(part)
+        is_complete = not without_zone.strip(" ,.") or read(part, calendar).is_understood
+        parts.append(part if is_complete else f"{part} at 00:00")
+    return ";".join(parts)
+
+
+def remove_holidays(text: str) -> str:
+    return _EXCEPT_HOLIDAYS.sub("", text)
+
+
 def _refuse(problem: str, fix: str) -> Schedule:
     return Schedule(problems=((problem, fix),))
 
@@ -218,6 +232,10 @@ def _parse_long_cron(text: str, zone: ZoneInfo) -> Schedule:
     seconds, minute, hour, day, month, weekday, *years = text.upper().split()
     if month == "?" and not years:
         return _parse_long_cron(f"0 {text}", zone)
+    if hour == "?" and not years:
+        # AWS's form too. Earlier releases accepted it with a numbered weekday, so that is unread and no error.
+        schedule = _parse_long_cron(f"0 {text}", zone)
+        return Schedule(is_understood=False) if schedule.problems else schedule
     if len(text.split()) > 7 or not all(_CRON_SIGNS.fullmatch(field) for field in (minute, hour, day, month, weekday)):
         return Schedule(is_understood=False)
     if re.search(r"(?<![#/A-Z])\d", weekday):

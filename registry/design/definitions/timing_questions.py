@@ -2,14 +2,16 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from datetime import date
+from datetime import UTC, date, datetime, time
 from typing import NamedTuple
 
 from ..record.base import MAX_LINE_LENGTH
 from ..record.deadlines import WEEKDAYS, list_meanings
-from . import day_rules, due_times, files
+from . import business_days, day_rules, due_times, files, schedules
 from .due_times import DAY, Obstacle, Timetable, Timing
 
+MAX_SHORT_PAUSE = 5 * DAY
+"""A weekend with a holiday on each side."""
 _BRITISH = ("GB-ENG", "GB-SCT", "GB-NIR")
 _PLACES = ("first day", "first business day", "last day", "last business day")
 _PERIOD = re.compile(
@@ -28,8 +30,13 @@ class Question(NamedTuple):
 
 
 def list_questions(timing: Timing, today: date) -> list[Question]:
-    timetable = due_times.read(timing)
-    return [*_ask_for_days(timetable, today), *_ask_for_calendar(timetable), *_ask_for_files(timetable)]
+    timetable = due_times.read_draft(timing)
+    return [
+        *_ask_for_days(timetable, today),
+        *_ask_for_calendar(timetable, today),
+        *_ask_about_holidays(timetable, today),
+        *_ask_for_files(timetable),
+    ]
 
 
 def _ask(text: str, field: str, answers: Iterable[str]) -> Question:
@@ -42,7 +49,9 @@ def _ask_for_days(timetable: Timetable, today: date) -> Iterator[Question]:
     if match and timetable.schedule.runs:
         last_day = text.replace(match[0], "last day of the month")
         yield _ask("Months without this day have no run. Do you mean the last day?", "schedule", [last_day])
-    if match := _PERIOD.match(text):
+    if meanings := day_rules.list_mixed_meanings(text):
+        yield _ask("Is the number a date, or does it count business days?", "schedule", meanings)
+    elif match := _PERIOD.match(text):
         yield _ask("On which day?", "schedule", (days + text[match.end() :] for days in _list_days(match)))
     elif timetable.schedule.is_understood:
         return
@@ -64,17 +73,38 @@ def _list_days(match: re.Match[str]) -> list[str]:
     return [f"{place} of each {period}" for place in places]
 
 
-def _ask_for_calendar(timetable: Timetable) -> Iterator[Question]:
-    timing, calendar = timetable.timing, timetable.schedule.calendar
+def _ask_for_calendar(timetable: Timetable, today: date) -> Iterator[Question]:
+    calendar = timetable.schedule.calendar
     if timetable.obstacle == Obstacle.NO_CALENDAR:
         calendars = _BRITISH if timetable.run_zone.key == "Europe/London" else ("TARGET2", "GB-ENG", "US")
         yield _ask("Whose holidays? Choose, or type another holiday calendar.", "holiday_calendar", calendars)
-    elif calendar == "GB":
-        yield _ask("GB only has the holidays that all its parts share. Which part?", "holiday_calendar", _BRITISH)
-    elif calendar and not timetable.schedule.skips_holidays:
-        yield _ask(
-            "Files are also expected on holidays. Leave those out?", "schedule", [f"{timing.schedule} except holidays"]
-        )
+    elif regions := business_days.list_differing_regions(calendar, today.year):
+        text = f"{calendar} has only its national holidays, and its regions differ. Which region?"
+        yield Question(text, "holiday_calendar", regions)
+
+
+def _ask_about_holidays(timetable: Timetable, today: date) -> Iterator[Question]:
+    """A run that is left out isn't made up. That suits a daily file, but a monthly one would lose its month."""
+    text, schedule = timetable.timing.schedule, timetable.schedule
+    if not schedule.calendar or not schedule.runs:
+        return
+    with_holidays = schedules.remove_holidays(text)
+    if _has_long_pauses(due_times.read(timetable.timing._replace(schedule=with_holidays)), today):
+        if with_holidays != text:
+            yield _ask("A run on a holiday is left out, and not moved. Keep those runs?", "schedule", [with_holidays])
+    elif not schedule.skips_holidays:
+        answer = "; ".join(f"{part.strip()} except holidays" for part in text.split(";"))
+        yield _ask("Files are also expected on holidays. Leave those out?", "schedule", [answer])
+
+
+def _has_long_pauses(timetable: Timetable, today: date) -> bool:
+    """Whether the next two weeks have a pause that is longer than a long weekend."""
+    for count in range(14):
+        start = datetime.combine(today + count * DAY, time.min, UTC)
+        next_times = timetable.schedule.list_times_after(start, 1)
+        if not next_times or next_times[0] - start > MAX_SHORT_PAUSE:
+            return True
+    return False
 
 
 def _ask_for_files(timetable: Timetable) -> Iterator[Question]:

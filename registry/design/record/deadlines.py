@@ -140,11 +140,24 @@ def parse_deadline(typed: str) -> DueRule:
         raise build_error("deadline", "has too many times of day", _FIX)
     zone = _index_zones().get((match["zone"] or "").removesuffix(" time").replace(" ", "_"))
     if zone is None:
+        if other_words := _find_words_beside_zone(match["zone"] or ""):
+            raise build_error("deadline", f"has words that the registry can't read: “{other_words}”", _FIX)
         message = "needs a time zone that is named after a city" if match["zone"] else "has no time zone"
         raise build_error("deadline", message, _write_fix(typed))
     spelled = ", ".join(f"{hour:02}:{minute:02}" for hour, minute in times)
     clocks = tuple(timedelta(hours=hour, minutes=minute) for hour, minute in times)
     return DueRule(f"{spelled} {zone}{day_words}", clocks, zone, shift, weekday)
+
+
+def _find_words_beside_zone(text: str) -> str:
+    """Return the words before a time zone, or else those after it. Return "" if the text has no time zone."""
+    words = text.removesuffix(" time").replace(",", " ").split()
+    for start in range(len(words)):
+        for end in (start + 2, start + 1):
+            name = "_".join(words[start:end])
+            if name in _index_zones() or name in UNCLEAR_ZONES:
+                return " ".join(words[:start] or words[end:])
+    return ""
 
 
 def list_meanings(typed: str) -> list[str]:

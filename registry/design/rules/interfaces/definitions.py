@@ -1,11 +1,11 @@
 """What each protocol needs: sources that can be read, exchanges and keys that agree, names and times of files."""
 
-from ...definitions import due_times, files, graphql, proto, routing, schedules, sources
+from ...definitions import day_rules, due_times, files, graphql, proto, routing, schedules, sources
 from ...definitions.syntax_problems import SyntaxProblem
 from ...fields.specs import get_specs
 from ...record import labels
 from ...record.contracts import Definition
-from ...record.findings import Severity
+from ...record.findings import Repair, Severity
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 
@@ -196,6 +196,22 @@ def check_file_pattern_invalid(scope: Scope[Definition]) -> RuleResults:
         yield "file_pattern", f"In {pattern} {problem}.", fix
 
 
+@rule("file-pattern-counter", Severity.HINT, "A counter without braces", on=Definition)
+def check_file_pattern_counter(scope: Scope[Definition]) -> RuleResults:
+    """Letters outside braces are taken literally, unless they are a date. No real file would have this name.
+
+    Bad: POS_YYYYMMDD_NNN.txt. Good: POS_YYYYMMDD_{seq:03}.txt.
+
+    Write the counter in braces.
+    """
+    pattern = scope.part.file_pattern or ""
+    if counter := files.find_bare_counter(pattern):
+        placeholder = f"{{seq:{len(counter[0]):02}}}"
+        repaired = pattern[: counter.start()] + placeholder + pattern[counter.end() :]
+        repair = Repair(f"Write {placeholder}", (("file_pattern", repaired),))
+        yield "file_pattern", f"{counter[0]} is taken literally.", "If it is a counter, write it in braces.", repair
+
+
 @merged_rule("A detail does not fit the file format", on=Definition, warnings="file-format-unfit file-text-unfit")
 def check_file_format(scope: Scope[Definition]) -> MergedResults:
     """Many tools detect the format by the file extension. Only CSV files have a delimiter, and binary formats such as
@@ -223,7 +239,7 @@ def check_file_format(scope: Scope[Definition]) -> MergedResults:
     on=Definition,
     errors="schedule-invalid",
     warnings="schedule-zone-missing",
-    hints="schedule-unread",
+    hints="schedule-unread schedule-unclear",
 )
 def check_schedule(scope: Scope[Definition]) -> MergedResults:
     """From a cron expression, an ISO 8601 interval or words such as “daily at 02:30 UTC”, the registry shows when the
@@ -242,7 +258,10 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
     if timetable.obstacle in _TIMING_FIXES:
         field, fix = _TIMING_FIXES[timetable.obstacle]
         yield "schedule-invalid", field, f"{timetable.obstacle}.", fix
-    if not timetable.schedule.is_understood:
+    if meanings := day_rules.list_mixed_meanings(scope.part.schedule):
+        message = "A number beside “last” counts business days here, and is no date."
+        yield "schedule-unclear", "schedule", message, f"Write “{meanings[0]}” or “{meanings[1]}”."
+    if not due_times.read_draft(timetable.timing).schedule.is_understood:
         fix = "Write it like “daily at 02:30 Europe/Amsterdam” or “monthly on the 25th at 09:00 UTC”."
         yield "schedule-unread", "schedule", "The registry can't read this schedule.", fix
     if schedule.is_by_clock and not timetable.schedule.zone:

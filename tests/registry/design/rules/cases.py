@@ -2436,6 +2436,29 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"contracts.0.definition": {"file_pattern": "POS_YYYYMMDD_NNN.txt"}},
+        [
+            (
+                "file-pattern-counter",
+                "contracts[payments-api].definition.file_pattern",
+                "NNN is taken literally.",
+                "If it is a counter, write it in braces.",
+            ),
+        ],
+    ),
+    (
+        {"contracts.0.definition.schedule": "15th and last business day of the month"},
+        [
+            (
+                "schedule-unclear",
+                "contracts[payments-api].definition.schedule",
+                "A number beside “last” counts business days here, and is no date.",
+                "Write “15th of the month; last business day of the month” or "
+                "“15th business day of the month; last business day of the month”.",
+            ),
+        ],
+    ),
+    (
         {"contracts.0.definition.schedule": "when the ledger is closed"},
         [
             (
