@@ -324,6 +324,19 @@ def test_conflict_is_resolved_without_a_leftover_recovery_prompt(visit: Callable
 # --- tables -----------------------------------------------------------------------------------------------------------
 
 
+def test_the_key_for_adding_leads_to_where_typing_adds(visit: Callable[..., Page]) -> None:
+    author = Author(visit("ann", ""))
+    rows_before = len(load_document()["contracts"][0]["errors"])
+    author.open("contracts.0.errors.0.code")
+    author.page.keyboard.press("Alt+a")
+    author.page.keyboard.type("402")
+    author.finish()
+    assert [row["status"] for row in load_document()["contracts"][0]["errors"][rows_before:]] == ["402"]
+    author.open("sla.rto")
+    author.page.keyboard.press("Alt+a")
+    expect(author.page.locator(".block-add [data-place] .entry").first).to_be_focused()
+
+
 def test_table_is_editable_by_keyboard(visit: Callable[..., Page]) -> None:
     page = visit("ann", "contracts[payments-api].errors")
     for key, cell in (

@@ -30,7 +30,7 @@ class Author:
         return self.page.locator(f'[id="block-{address}"]')
 
     def open(self, address):
-        """Click a value, or *Edit all fields* and *Add* if the document doesn't show it. Return its control."""
+        """Click a value, or *Edit all fields* and *More fields* if the document doesn't show it. Return its control."""
         self.wait()
         value = self.page.locator(f'[data-place][data-address="{address}"]')
         control = self.page.locator(f'[id="field-{address}"]')

@@ -3,6 +3,8 @@
 from registry.design.record import DesignRecord, addresses
 from registry.design.record.contracts import Contract
 from registry.document.blocks.lists import ListBlock, NewLine
+from registry.document.blocks.operations import OperationList
+from registry.document.inputs import graphql_queries
 from registry.document.nodes import Node
 from registry.formats.pasted import UnreadableText, curl
 
@@ -18,11 +20,19 @@ def add_items(record: DesignRecord, items: Node, text: str, slug: str) -> tuple[
     text = text.strip()
     is_one_text = not block.adds_each_line or curl.is_curl(text) or text.startswith(("{", "["))
     lines = [text] if is_one_text else [line.strip() for line in text.splitlines() if line.strip()]
+    remarks: list[str] = []
+    if items.contract and contract.protocol == "graphql" and isinstance(block, OperationList) and "{" in text:
+        definition = items.contract["definition"]["graphql"]
+        queries = graphql_queries.read_queries(text, definition.stored or "")
+        lines, remarks = queries.lines, [queries.remark] if queries.remark else []
+        if queries.definition:
+            record = addresses.replace(
+                record, definition.address, addresses.parse_at(definition.address, queries.definition)
+            )
     if not lines:
         raise UnreadableText(f"{block.prompt}.")
     addresses.parse_at(items.address, [{}] * (len(items.stored) + len(lines)))
     parts = list(items.stored)
-    remarks: list[str] = []
     for line in lines:
         taken_names = [part.item_key for part in parts]
         pasted = block.read_item(items, NewLine(line, record, slug, contract, taken_names))

@@ -28,7 +28,7 @@ class OperationList(ListBlock):
         if node.contract and node.contract.stored.protocol == "grpc":
             return "Type a method, such as shop.Stock/Reserve"
         if node.contract and node.contract.stored.protocol == "graphql":
-            return "Type an operation, such as query search"
+            return "Paste a query, or type one, such as query search"
         return self.prompt
 
     def read_item(self, items: Node, line: NewLine) -> PastedItem:

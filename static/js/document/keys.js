@@ -60,6 +60,25 @@ function handleCellKey(value, entry, key) {
   return Boolean(rowStep) && entry.matches("input:not([list])") && goToCell(value, rowStep);
 }
 
+// Goes where typing adds something: the empty row of a table, and from there or without one, the block's other fields.
+function goToAddition(block, target) {
+  const table = target.closest("table") ?? block;
+  const emptyCell = table.querySelector("tr.is-new [data-place]");
+  if (emptyCell?.checkVisibility() && !target.closest("tr.is-new")) {
+    writing.goTo(emptyCell);
+    return;
+  }
+  const goToFoot = () => {
+    const fold = block.querySelector(".block-add");
+    if (fold) fold.open = true;
+    const blank = fold?.querySelector("[data-place]");
+    if (blank) writing.goTo(blank);
+    else block.querySelector(".block-foot :is(textarea, button:not(.without-script))").focus();
+  };
+  if (block.matches(".is-open")) goToFoot();
+  else writing.openForm(block.dataset.block, goToFoot);
+}
+
 // On a Mac, Option and a letter's key make another letter. That is then `key`, and no shortcut.
 function handleAltKey({ key, shiftKey, target }) {
   const block = target.closest("[data-block]");
@@ -69,9 +88,7 @@ function handleAltKey({ key, shiftKey, target }) {
     return true;
   }
   if (key === "a") {
-    const goToFoot = () => block.querySelector(".block-foot :is(summary, button:not(.without-script))").focus();
-    if (block.matches(".is-open")) goToFoot();
-    else writing.openForm(block.dataset.block, goToFoot);
+    goToAddition(block, target);
     return true;
   }
   const verb = ROW_KEYS[(shiftKey ? "+" : "") + key];

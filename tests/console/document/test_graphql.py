@@ -199,3 +199,45 @@ def test_a_marked_row_keeps_its_action_when_the_word_file_is_imported(catalog, a
     assert MARK in repr(list(write_chapters(load_revision().record, {}, {}, SLUG)))
     word_file = client.get(f"/integrations/{SLUG}/exports/docx/").content
     assert import_file(word_file, "record.docx").document["contracts"][0]["errors"] == [DECLINED]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("query", "titles"),
+    [
+        ("query Continents { continents { code name } }", ["query Continents"]),
+        ("{ continents { code } }", ["query continents"]),
+        (
+            "# Both\nquery Find($id: ID!) {\n  card(id: $id) { ...Card }\n}\n\nmutation Pay { pay }\n"
+            "fragment Card on Card { id }",
+            ["query Find", "mutation Pay"],
+        ),
+    ],
+)
+def test_a_pasted_query_is_listed_and_kept(catalog, ann, query, titles):
+    client = start_with(ann, definition={}, operations=[])
+
+    assert run_command(client, "add", "contracts[api].operations", query)["state"] == "saved"
+
+    assert [operation.graphql_title for operation in load_contract().operations] == titles
+    assert load_contract().definition.graphql.strip() == query
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("query", "state", "message"),
+    [
+        ("query Other { missing }", "saved", "Only the name was taken, because the query doesn't fit the definition"),
+        ("query Find { findCard", "refused", "The query can't be read: line 1"),
+        ("{ findCard report }", "refused", "The query needs a name"),
+        ("fragment Card on Card { id }", "refused", "The text has no query"),
+    ],
+)
+def test_a_query_that_does_not_fit_leaves_the_definition_alone(catalog, ann, query, state, message):
+    client = start_with(ann)
+    definition = load_contract().definition
+
+    outcome = run_command(client, "add", "contracts[api].operations", query)
+
+    assert outcome["state"] == state and outcome["message"].startswith(message)
+    assert load_contract().definition == definition
