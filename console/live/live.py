@@ -12,7 +12,7 @@ from django_htmx.http import HttpResponseClientRefresh
 from console.current_user import get_user
 from console.integration import subject
 from console.live import settings_table
-from console.live.overrides import build_override_step
+from console.live.overrides import QUICK_EFFECTS
 from console.live.release_comparison import apply_override
 from console.requests import PageRequest
 from registry.access import permissions
@@ -71,6 +71,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "banner_query": "watch=banner",
         "may_release": may_release,
         "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
+        "quick_effects": QUICK_EFFECTS,
         "may_end_override": selected and selected.override and permissions.may_end_override(by),
         "earlier": _find_earlier_release(release) if release and may_release else None,
         **_build_alert_context(integration, selected),
@@ -86,11 +87,9 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
 
 def _build_plan_context(integration: Integration, environment: Environment) -> dict[str, Any]:
     state = load_state(integration)
-    steps = (build_override_step(environment), Step(action=Action.END_OVERRIDE, environment=environment))
-    override_plan, end_plan = make_plans([(state, step) for step in steps])
+    [end_plan] = make_plans([(state, Step(action=Action.END_OVERRIDE, environment=environment))])
     schedule = end_plan.before.schedule
     return {
-        "override_plan": override_plan,
         "end_plan": end_plan,
         "schedule_obstacle": find_schedule_obstacle(end_plan.state, environment),
         "sections_to_restore": _list_sections_to_restore(integration, end_plan.before),
@@ -175,7 +174,6 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
     return {
         "unknown_contracts": sorted(unserved - {*served_contracts, *breakers, *minutes_by_contract}),
         "lines": shorten(lines, MAX_INSTANCES, "instances"),
-        "has_signed_mode": has_signed_mode,
         "caller_timeouts": caller_timeouts,
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],
         "contracts": contracts,

@@ -1,7 +1,7 @@
 """Live settings in one group per contract and part: sentences, and a line for each other or overridden value."""
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, replace
 from typing import Any
 
 from console.live.sentences import write_sentences
@@ -16,6 +16,8 @@ Settings = dict[str, Any]
 # A release sorts its settings by name for the hash. The tables use the order of the document instead.
 _PARTS: list[type[Part]] = [Contract, *LIVE_PARTS.values()]
 _ORDER = [name for part in _PARTS for name in part.model_fields]
+_FINE_NAMES = ("strategy", "base_delay_ms", "multiplier", "max_delay_ms", "jitter")
+"""The sentence of a retry has the delays that follow from these."""
 NOT_SET = "not set"
 
 
@@ -37,6 +39,8 @@ class Group:
     title: str
     values: tuple[Value, ...]
     sentences: str = ""
+    stated_names: Collection[str] = ()
+    """The settings that its sentences state."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,8 +56,8 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
     """Return the settings of a release. Values that differ from the `designed` ones are marked."""
     blocks = []
     for name, contract in (served.get("contracts") or {}).items():
-        groups = list(_iter_policy_groups(contract, designed["contracts"].get(name, {})))
-        details = list(_iter_detail_groups(contract))
+        groups, details = _fold_fine_values(_iter_policy_groups(contract, designed["contracts"].get(name, {})))
+        details += _iter_detail_groups(contract)
         blocks.append(Block(name, groups, details) if groups else Block(name, details, []))
     for name, topic in (served.get("topics") or {}).items():
         scalars = {key: setting for key, setting in topic.items() if key != "retry"}
@@ -64,6 +68,20 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
     if tracing := served.get("tracing"):
         blocks.append(Block("", [], [_build_group("Tracing", tracing, tracing)]))
     return blocks
+
+
+def _fold_fine_values(groups: Iterable[Group]) -> tuple[list[Group], list[Group]]:
+    """Return the groups without the values that their sentences make plain, and groups of those values."""
+    main_groups, fine_groups = [], []
+    for group in groups:
+        fine_values = [value for value in group.values if value.name in _FINE_NAMES and not value.designed]
+        main_values = [value for value in group.values if value not in fine_values]
+        if "delays_ms" in group.stated_names and fine_values:
+            main_groups.append(replace(group, values=tuple(main_values)))
+            fine_groups.append(Group(group.title, tuple(fine_values)))
+        else:
+            main_groups.append(group)
+    return main_groups, fine_groups
 
 
 def _iter_policy_groups(contract: Settings, designed: Settings) -> Iterator[Group]:
@@ -105,7 +123,8 @@ def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
 def _build_policy_group(title: str, key: str, part: Settings, designed: Settings, contract: Settings) -> Group:
     sentences, stated_names = write_sentences(key, part, contract)
     values = _build_group(title, part, designed, key).values
-    return Group(title, tuple(value for value in values if value.designed or value.name not in stated_names), sentences)
+    other_values = tuple(value for value in values if value.designed or value.name not in stated_names)
+    return Group(title, other_values, sentences, stated_names)
 
 
 def _build_group(title: str, part: Settings, designed: Settings, key: str = "") -> Group:

@@ -7,6 +7,7 @@ from datetime import timedelta
 from django.urls import reverse
 
 from console.forms.form_pages import Link
+from console.live.overrides import QUICK_EFFECTS
 from console.problems import outage_alerts
 from registry.access import permissions
 from registry.delivery.served_operations import list_served_operations
@@ -139,14 +140,14 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         yield offer("Wait longer", "wait-longer", "Helps if the provider is only slow.")
     policies = (caller.settings, *list_served_operations(caller.settings))
     if any(policy.get("retry", {}).get("max_retries") for policy in policies):
-        yield offer("Stop retries", "stop-retries", "Failed calls will not be retried, except with new credentials.")
+        yield offer("Stop retries", "stop-retries", QUICK_EFFECTS["stop_retries"])
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
         yield offer("Close the breaker", "close-breaker", "Lets calls through again.")
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:
         label = "Keep the breaker open" if reading.open_breakers else "Open the breaker"
-        yield offer(label, "open-breaker", "Every call will fail at once, without being sent.")
+        yield offer(label, "open-breaker", QUICK_EFFECTS["open_breaker"])
 
 
 def _hits_own_limit(caller: Caller) -> bool:

@@ -11,7 +11,6 @@ from registry.services.live.plans.plan import CONFIRMED, Plan
 from registry.services.live.plans.state import Action
 
 register = template.Library()
-register.filter("override_end", plan_notes.describe_override_end)
 
 
 @register.inclusion_tag("components/release_plan.html")

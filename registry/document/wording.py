@@ -49,25 +49,12 @@ def explain_errors(contract: Contract) -> list[str]:
             sentences.append(
                 f"Not every {row.status} is a duplicate, so they are told to escalate instead of skipping it."
             )
-    sentences += _explain_actions(contract)
+    fails_fast = any(row.action == "fail_fast" for row in contract.applied_errors)
+    if fails_fast and contract.policy.circuit_breaker == CircuitBreaker():
+        sentences.append("Failing fast needs a signed breaker.")
     if any(row.covers(200) for row in contract.errors):
         sentences.append("The SDKs never retry an answer with status 200. Your own code has to act on its errors.")
     return sentences
-
-
-def _explain_actions(contract: Contract) -> list[str]:
-    """Say what the actions don't cover that their names suggest."""
-    actions = {row.action for row in contract.applied_errors}
-    sentences = []
-    if "back_off_retry_after" in actions:
-        sentences.append("Retry-After delays only that call.")
-    if "fail_fast" in actions and contract.policy.circuit_breaker == CircuitBreaker():
-        sentences.append("Failing fast needs a signed breaker.")
-    elif "fail_fast" in actions:
-        sentences.append("Failing fast needs an open breaker.")
-    if "skip_as_duplicate" in actions:
-        sentences.append("After an unanswered attempt, “already done” is unproven.")
-    return [" ".join(sentences)] if sentences else []
 
 
 def format_applied_statuses(retry: Node) -> str:

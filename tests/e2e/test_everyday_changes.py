@@ -64,12 +64,14 @@ def test_retries_are_stopped_in_production(visit: Callable[..., Page]) -> None:
     page = visit("ops")
     effort = Effort(page)
     page.get_by_role("link", name="Live settings").first.click()
-    expect(page.get_by_role("button", name="Open the breaker")).to_be_in_viewport()
-    page.get_by_placeholder("Reason").fill("The bank is down")
+    page.get_by_text("Override", exact=True).click()
+    expect(page.get_by_role("link", name="Open the breaker")).to_be_in_viewport()
+    page.get_by_role("link", name="Stop retries").click()
+    page.locator("[name=reason]").fill("The bank is down")
     page.get_by_role("button", name="Stop retries").click()
     expect(page.get_by_text("Retries are stopped in Production until")).to_be_visible()
     expect(page.get_by_role("button", name="End override")).to_be_in_viewport()
-    assert effort.count() == (1, 1)
+    assert effort.count() == (2, 1)
     override = Override.objects.running().get(integration__slug="orders-to-payments", environment__slug="production")
     assert override.patch["contracts"]["payments-api"] == {"retry": {"max_retries": 0}}
 

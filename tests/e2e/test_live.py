@@ -74,7 +74,8 @@ def test_override_is_started_and_ended_from_the_board(
 ) -> None:
     page = visit("ops")
     page.goto(LIVE)
-    page.get_by_role("link", name="Override…").click()
+    page.get_by_text("Override", exact=True).click()
+    page.get_by_role("link", name="Other values…").click()
     page.get_by_label("Max retries").fill("40")
     page.get_by_label("Reason").fill("The bank answers slowly")
     page.get_by_role("button", name="Override Production now").click()
@@ -100,7 +101,9 @@ def test_override_is_extended(
 ) -> None:
     page = visit("ops")
     page.goto(LIVE)
-    page.get_by_label("In an outage: reason").fill("The bank is overloaded")
+    page.get_by_text("Override", exact=True).click()
+    page.get_by_role("link", name="Stop retries").click()
+    page.locator("[name=reason]").fill("The bank is overloaded")
     page.get_by_role("button", name="Stop retries").click()
     page.get_by_role("link", name="Extend…").click()
     path = urlsplit(page.url).path

@@ -29,6 +29,7 @@ from registry.services.live.plans.loading import load_plan
 from registry.services.live.plans.notes import list_notes
 from registry.services.live.plans.state import Action, Step
 from registry.telemetry.call_effects import list_changes
+from server.places import PROJECT
 from tests.console.browsing import sign_in, text
 from tests.overviews.company import Company
 from tests.overviews.transfers import go_live
@@ -169,8 +170,12 @@ def test_a_limit_that_is_not_shared_says_that_each_start_has_it_in_full(company,
     company.promote("payments")
     for path in ("design/", "live/?environment=production"):
         page = text(browser.get(PAGE + path))
-        assert "At most 6 per day" in page and "per day for" not in page and "Not signed: whom this limits." in page
-        assert "The SDKs count retries too. Beyond a limit, they raise an error." in page
+        assert "At most 6 per day" in page and "per day for" not in page and "Not signed: by default" in page
+    assert "Beyond a limit, the SDKs raise an error" in read_manual()
+
+
+def read_manual():
+    return " ".join((PROJECT / "docs/design/retries.md").read_text().split())
 
 
 def remove_429_and_500(company, person, path, **fields):
@@ -271,23 +276,15 @@ def test_a_write_that_is_sent_once_names_the_refusals_after_which_it_is_not(comp
     assert find_retried(document, provider) == {429}
 
 
-def test_the_breaker_says_that_it_counts_retries(company, provider):
+def test_the_breaker_counts_retries_as_the_manual_says(provider):
     document = fill_template()
     document["contracts"][0]["policy"]["circuit_breaker"]["minimum_calls"] = 8
-    document["contracts"][0]["policy"]["rate_limit"]["shared_by_instances"] = True
-    company.draft("payments", document=document)
-    page = text(sign_in(company.ann).get(f"{PAGE}design/"))
-    assert "Each retry counts as a call." in page
-    assert "far below the limit. Instances share the limits:" in page
-    assert "While the registry is unreachable, that can happen far below the limit." in page
+    assert "The breaker and the rate limits count each retry as a call." in read_manual()
     assert call(document, provider, [500] * 5)[500] == 8
 
 
-def test_retry_after_and_failing_fast_say_what_they_do_not_cover(company, provider):
+def test_retry_after_and_failing_fast_cover_what_the_manual_says(provider):
     document = fill_template()
-    company.draft("payments", document=document)
-    page = text(sign_in(company.ann).get(f"{PAGE}design/"))
-    assert "Retry-After delays only that call. Failing fast needs an open breaker." in page
-    assert "After an unanswered attempt, “already done” is unproven." in page
+    assert "delays only the call that got it, and *Fail fast* only applies while the breaker is open" in read_manual()
     provider.options.retry_after = "60"
     assert call(document, provider, [429, 429, 503]) == {429: 2, 503: 4}

@@ -181,14 +181,6 @@ class RateLimit(Part):
     provider_limit_is_shared: YesNo | None = optional_field(True)
     """Yes if all consumers share the provider's limit, no if each has its own."""
 
-    @property
-    def has_limit(self) -> bool:
-        return any(getattr(self, name) for name in LIMITS_BY_ACTION.values())
-
-    @property
-    def may_wait(self) -> bool:
-        return any(getattr(self, action) == "wait" for action in LIMITS_BY_ACTION)
-
 
 class Timeouts(Part):
     """How long to wait for a connection, the first byte, and the complete response."""

@@ -71,7 +71,7 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, ma
         "Refused release 2: total_ms is odd",
         "Silent for 4\xa0min , last on release 2",
         "Unknown reports no release",
-        "Other content reports 2 with the hash 000000000000…",
+        "Other content reports 2, but with other settings",
         "a Order Service Up to date",
     ):
         assert " ".join(expected.split()) in page_text.replace("\xa0", " "), expected
@@ -127,8 +127,8 @@ def test_an_override_is_marked_at_its_values_and_ended_beside_them(
     assert "overridden, was" not in text(client.get(LIVE))
     override = overrides.begin(approved, catalog.environments["production"], patch=PATCH, reason="x", by=oncall)
     page = client.get(LIVE)
-    assert "Max retries 0 overridden, was 2" in text(page)
-    assert "Forced Open overridden, was not set" in text(page)
+    assert "Max retries: 0 overridden, was 2" in text(page)
+    assert "Forced: Open overridden, was not set" in text(page)
     assert "10 s in all, retries included. Retry" in text(page)
     assert "overridden, was" not in text(client.get(f"{LIVE}?environment=staging"))
     assert f'action="{LIVE}overrides/{override.pk}/"' in page.content.decode()

@@ -146,10 +146,8 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
 
     assert "Waiting for the first report from Production" in poll()
     report({100: 3})
-    assert "shop-1 has reported from Production, in signed mode. 3 calls were counted." in poll()
-    board = read_part(author.get(f"{ADDRESS}/live/"), "#board")
-    assert "python Signed mode" in board
-    assert "a blank setting changes nothing" in board
+    assert "shop-1 has reported from Production. 3 calls were counted." in poll()
+    assert 'title="Mode: signed">python' in author.get(f"{ADDRESS}/live/").text
 
 
 @pytest.mark.slow
@@ -157,8 +155,8 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
 def test_a_mistyped_contract_is_named(author, report, page):
     report({100: 3}, contract="typo")
     name = load_revision().record.contracts[0].name
-    warning = "The design has no contract typo, so those calls fail."
-    warning += f" In the SDK's signed mode, they are sent without any settings instead. The design has {name}."
+    warning = "The design has no contract typo, so those calls fail, or are sent without any settings."
+    warning += f" The design has {name}."
     assert warning in read_part(author.get(f"{ADDRESS}/{page}"), "main")
     report({100: 3}, name="shop-2")
     assert f"no contract {name}" not in read_part(author.get(f"{ADDRESS}/{page}"), "main")
