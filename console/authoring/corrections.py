@@ -22,7 +22,7 @@ from registry.support.errors import Conflict
 
 
 class NameForm(forms.Form):
-    name = forms.CharField(max_length=200, help_text="Renaming doesn't change the slug, links or live settings.")
+    name = forms.CharField(max_length=200, help_text="Renaming doesn't change links or live settings.")
 
 
 class SeenForm(forms.Form):

@@ -30,6 +30,7 @@ LIST_FIELDS = (
     *("tag_slugs", "links", "newest_links", "owner_name", "custom_fields", *status.FIELDS),
 )
 """The fields that the columns show or sort by."""
+_FINDING_CHOICES = [("error", "Must fix"), ("warning", "Must fix or justify"), ("none", "Nothing to fix")]
 
 
 def integrations(request: PageRequest) -> HttpResponse:
@@ -91,7 +92,7 @@ def _build_menus() -> list_pages.Menus:
         ("revision_state", "Latest version", lambda: Revision.State.choices),
         ("type", "Type", lambda: _label_choices(get_args(IntegrationType))),
         ("criticality", "Criticality", lambda: _label_choices(get_args(Criticality))),
-        ("findings", "Findings", lambda: [("error", "Errors"), ("warning", "Warnings"), ("none", "Neither")]),
+        ("findings", "Findings", lambda: _FINDING_CHOICES),
         ("tag", "Tag", lambda: list_pages.limit_choices(load_choices()["tags"])),
         (
             "owner",

@@ -82,12 +82,12 @@ class NewIntegrationForm(forms.Form):
     purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
     criticality = forms.ChoiceField(choices=CRITICALITIES, required=False)
     name = _build_text_field("Name", placeholder="Derived from the systems' names")
-    slug = _build_text_field("Slug", "Part of links and of the settings URL. It can't be changed later.")
+    slug = _build_text_field("Short name", "Part of links and of the settings URL. It can't be changed later.")
     contract = forms.RegexField(
         SLUG, max_length=100, required=False, label="Contract", help_text="The name that the service uses."
     )
     project = _build_text_field("Project")
-    copy = _build_text_field("Integration to copy", placeholder="Its slug", **{"data-ticks": "start-copy"})
+    copy = _build_text_field("Integration to copy", placeholder="Its short name", **{"data-ticks": "start-copy"})
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)

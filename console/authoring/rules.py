@@ -84,7 +84,7 @@ def bind_wider_checks(request: PageRequest) -> HttpResponse:
 @require_POST
 def relax_wider_checks(request: PageRequest) -> HttpResponse:
     compatibility.set_wider_checks(are_binding=False, by=get_user(request))
-    messages.success(request, "The checks of live settings are suggestions.")
+    messages.success(request, "The checks of live settings are optional.")
     return redirect("rules")
 
 

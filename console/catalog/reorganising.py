@@ -44,7 +44,7 @@ class ReorganisationForm(forms.Form):
             field.label = label
             choices = [(key, f"{name} ({key})") for key, name in rows[: MAX_CHOICES + 1]]
             if len(choices) > MAX_CHOICES:
-                field.help_text = "Enter the username." if self.kind == Kind.LEAVE else "Enter the slug."
+                field.help_text = "Enter the username." if self.kind == Kind.LEAVE else "Enter the short name."
             else:
                 field.widget = forms.Select(choices=[("", "Choose…"), *choices])
 

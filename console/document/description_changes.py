@@ -35,7 +35,7 @@ def list_description_changes(base: Revision | None, version: Version, verdict: V
         if name not in after:
             changes.append(DescriptionChange(name, "removed"))
         elif version.review and after[name].saved_at > version.review.submitted_at:
-            changes.append(DescriptionChange(name, "replaced after this round"))
+            changes.append(DescriptionChange(name, "replaced later"))
         elif name not in before:
             changes.append(DescriptionChange(name, "added"))
         else:

@@ -175,8 +175,9 @@ class VersionView(DiscussedView):
         return f"{build_field_url(self.integration, pointers[address] or address)}#block-{address}"
 
     @property
-    def has_warnings(self) -> bool:
-        return any(finding.severity == Severity.WARNING for finding in self.findings)
+    def must_fix_count(self) -> int:
+        """A warning counts too, although a justification can replace its fix."""
+        return len(self.obstacles) + sum(finding.severity == Severity.WARNING for finding in self.findings)
 
     @cached_property
     def needed_addresses(self) -> set[str]:

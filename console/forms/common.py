@@ -27,7 +27,7 @@ class SlugChoiceField(forms.ModelChoiceField):  # type: ignore[type-arg]  # gene
         if field.queryset[: MAX_CHOICES + 1].count() > MAX_CHOICES:
             field.widget = forms.TextInput(attrs={"maxlength": 100, "spellcheck": "false", "autocapitalize": "off"})
             field.widget.is_required = field.required
-            field.help_text = f"Enter the slug. {self.help_text}"
+            field.help_text = f"Enter the short name. {self.help_text}"
         return field
 
     def to_python(self, value: Any) -> Any:

@@ -76,7 +76,7 @@ def _build_row(group: Any, title: str, own_counts: Counter[str], own: OwnRecords
         "",
         "warning" if group.warnings else "hint",
         title,
-        f"({format_count(group.size, 'finding' if group.warnings else 'suggestion')})",
+        f"({format_count(group.size, 'finding')})",
         first and f"Start with “{own.integrations[first]}”, which has {own_counts[first]:,} of them.",
         reverse("problems", query=query),
         "Show yours" if first else "Show",

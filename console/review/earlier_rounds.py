@@ -19,6 +19,13 @@ class EarlierRound:
     changed_descriptions: list[str]
 
     @property
+    def moment(self) -> str:
+        """The words after "since"."""
+        if self.own_action:
+            return f"you {self.own_action} it"
+        return f"the submission of {self.review.submitted_at:%-d %b, %H:%M} UTC"
+
+    @property
     def is_compared(self) -> bool:
         """An empty comparison would leave nothing to read beside the form for signing."""
         return self.is_requested and self.has_other_text

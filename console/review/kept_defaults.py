@@ -1,11 +1,9 @@
-"""What an author accepts by submitting without having typed it: the SDKs' fallbacks, and the defaults of 0.6.0."""
+"""What an author accepts by submitting without having typed it: the defaults of 0.6.0."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from registry.design.record import DesignRecord, addresses
-from registry.design.record.durations import format_ms
-from registry.design.record.policy import FALLBACK_TIMEOUTS_MS
+from registry.design.record import addresses
 from registry.document.nodes import Node
 
 
@@ -29,14 +27,3 @@ def list_default_blocks(root: Node, defaults: Collection[str]) -> list[DefaultBl
         label = node.label_in_block if is_live else node.label
         block.rows.setdefault(node.parent.address, []).append(f"{label}: {node.spec.format_value(node.stored)}")
     return list(blocks.values())
-
-
-def list_fallbacks(record: DesignRecord) -> Iterator[tuple[str, list[str]]]:
-    """Yield each contract that has blank timeouts, with the values that the SDKs use instead."""
-    for contract in record.contracts:
-        fallbacks = []
-        for name, fallback_ms in FALLBACK_TIMEOUTS_MS.items():
-            if getattr(contract.policy.timeouts, name) is None:
-                fallbacks.append(f"{name.removesuffix('_ms')} {format_ms(fallback_ms)}")
-        if fallbacks and contract.traits.is_call:
-            yield contract.name or "A contract", fallbacks

@@ -153,13 +153,13 @@ def _answer(action: Callable[[Review, str, Person], str]) -> View:
 @_answer
 def request_changes(target: Review, words: str, by: Person) -> str:
     reviews.request_changes(target, by=by, comment=words)
-    return "Returned. The version is a draft again. The next round shows who has to sign again."
+    return "Returned. The version is a draft again."
 
 
 @_answer
 def withdraw(target: Review, words: str, by: Person) -> str:
     reviews.withdraw(target, by=by, reason=words)
-    return "Withdrawn. The version is a draft again. The next round shows who has to sign again."
+    return "Withdrawn. The version is a draft again."
 
 
 @_answer
@@ -171,7 +171,7 @@ def restart(target: Review, words: str, by: Person) -> str:
 @_answer
 def ask_everyone(target: Review, _: str, by: Person) -> str:
     reviews.ask_everyone(target, by=by)
-    return "A new round asks for all signatures. Whoever has signed already has to confirm it again."
+    return "The review starts again, and asks for all signatures. Whoever has signed already has to confirm it again."
 
 
 def _render_review_page(

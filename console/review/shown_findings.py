@@ -1,4 +1,4 @@
-"""The findings of a submitted version as its reviewers read them. What is not stated takes one line."""
+"""The findings of a submitted version as its reviewers read them. Empty fields share one line."""
 
 from collections import defaultdict
 from dataclasses import dataclass
@@ -35,17 +35,13 @@ class ShownFindings:
     accepted_before: Group
     """The warnings that the compared text had with the same words and the same reason."""
     hints: Group
-    blanks: str
-    """The recommended values that aren't stated, and need no reason."""
 
 
 def group_findings(view: DocumentView, review: Review, earlier_round: Review | None) -> ShownFindings:
     earlier = {_identify(stored, earlier_round) for stored in earlier_round.findings} if earlier_round else set()
-    accepted, accepted_before, hints, blanks = [], [], [], []
+    accepted, accepted_before, hints = [], [], []
     for stored in scoping.redact_stored(review.findings):
-        if stored["severity"] == Severity.HINT and stored["code"] in ABSENCE_RULES:
-            blanks.append(stored)
-        elif stored["severity"] == Severity.HINT:
+        if stored["severity"] == Severity.HINT:
             hints.append(stored)
         elif _identify(stored, review) in earlier:
             accepted_before.append(stored)
@@ -55,7 +51,6 @@ def group_findings(view: DocumentView, review: Review, earlier_round: Review | N
         _build_group(view, review, accepted),
         _build_group(view, review, accepted_before),
         _build_group(view, review, hints),
-        _name_blanks(view, blanks),
     )
 
 
@@ -74,7 +69,7 @@ def _build_group(view: DocumentView, review: Review, findings: list[StoredFindin
             continue
         others = tuple(RelatedPlace(**other) for other in stored.get("others", []))
         lines.append(Line(discussion.name_subject(view, stored["path"]), stored["message"], justification, others))
-    lines += [Line("Not stated", _name_blanks(view, blanks), reason) for reason, blanks in blanks_by_reason.items()]
+    lines += [Line("Empty fields", _name_blanks(view, blanks), reason) for reason, blanks in blanks_by_reason.items()]
     return Group(len(findings), lines)
 
 

@@ -174,7 +174,7 @@ def _sign(
         if signed_review.is_alone and signed_review.revision.based_on_id is None:
             return redirect("connect", integration.slug)
     elif carried:
-        messages.success(request, f"Your signature as {offer.label} also applies to this round.")
+        messages.success(request, f"Your signature as {offer.label} also applies to this text.")
     else:
         messages.success(request, f"Signed as {offer.label}.")
     return redirect(f"{reverse('review', args=[integration.slug])}?signed={offer.role.value}")

@@ -171,6 +171,8 @@ def _render_submit_page(
     by_severity = {
         severity: [question for question in questions if question.finding.severity == severity] for severity in Severity
     }
+    # A note that names a setting may be mistaken for that setting, so these hints come first.
+    unread = [question for question in by_severity[Severity.HINT] if question.finding.code in unread_text.CODES]
     base = integration.in_force
     if typed["change_note"] is None:
         typed["change_note"] = draft.change_note or ("" if base else "The first version.")
@@ -189,11 +191,10 @@ def _render_submit_page(
         "errors": by_severity[Severity.ERROR],
         "obstacles": list_obstacles(draft.record, findings),
         "warnings": by_severity[Severity.WARNING],
-        "checklist": [question for question in questions if question.finding.is_checklist],
+        "hints": unread + [question for question in by_severity[Severity.HINT] if question not in unread],
+        "has_unread_text": bool(unread),
         "default_blocks": [block for block in default_blocks if block.is_live],
         "other_default_blocks": [block for block in default_blocks if not block.is_live],
-        "fallbacks": list(kept_defaults.list_fallbacks(draft.record)),
-        "unread": [question for question in questions if question.finding.code in unread_text.CODES],
         "defaults_problem": by_path.get("keeps_defaults"),
         "title": "Sign and approve" if preview.is_alone else "Submit for review",
         "needs_justifications": requirements.needs_justifications(requirement),

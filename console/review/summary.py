@@ -97,11 +97,11 @@ def _list_other_address_changes(
     """A changed address for calls is always listed first, whichever two versions are compared."""
     base = review.revision.based_on
     if rounds[0] != review:
-        label, other = f"In round {rounds[0].round}", DocumentView(rounds[0].record, review.record)
+        label, other = "Submitted later", DocumentView(rounds[0].record, review.record)
     elif base and compared_round:
         label, other = f"Since {base.version}", DocumentView(review.record, base.record)
     elif len(rounds) > 1 and view.before is None:
-        label, other = "Since round 1", DocumentView(review.record, rounds[-1].record)
+        label, other = "Since it was first submitted", DocumentView(review.record, rounds[-1].record)
     else:
         return []
     listed = change_list.list_address_changes(view)

@@ -263,7 +263,7 @@ def apply_suggestion(request: PageRequest, slug: str, key: int) -> HttpResponse:
     comment, view = _get_comment(slug, key), _load_view(request, slug)
     try:
         if proposals.accept(comment, by=view.user, seen_hash=SuggestionForm.read(request)["seen"]):
-            messages.success(request, "Applied. A new round has started. Unaffected signatures can be carried over.")
+            messages.success(request, "Applied, and submitted again. Unaffected signatures can be carried over.")
         elif view.version.state == Revision.State.IN_REVIEW:
             messages.info(request, "Applied. The version is a draft again: check it, then submit it.")
             return redirect("design", slug)

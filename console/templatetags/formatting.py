@@ -16,6 +16,7 @@ from django.utils.text import Truncator
 
 from console.comparisons import verdicts
 from console.dead_letters import redrive_progress, statuses
+from console.integration import conditions
 from console.requests import PageRequest
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels, pointers
@@ -27,6 +28,7 @@ from registry.models import DeadLetter, Integration
 from registry.models.dead_letters.letters import strip_package
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
+from registry.services.monitoring.promises.promise import Promise
 from registry.services.real_calls import describe_worst
 
 register = template.Library()
@@ -306,8 +308,13 @@ def toggle_order(order: str, column: str) -> str:
 
 @register.filter
 def severity_name(value: str) -> str:
-    """Return the label of a severity."""
-    return "Suggestion" if value == "hint" else value.capitalize()
+    """Return what an author has to do about a finding of this severity."""
+    return {"error": "Must fix", "warning": "Must fix or justify", "hint": "Could add"}[value]
+
+
+@register.filter
+def promise_mark(promise: Promise) -> str:
+    return conditions.MARKS[promise.state]
 
 
 @register.simple_tag

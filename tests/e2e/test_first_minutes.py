@@ -172,7 +172,7 @@ def test_one_person_calls_a_provider_after_four_screens_and_ten_inputs(
     (tmp_path / "node_modules").mkdir()
     (tmp_path / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
     script = tmp_path / "first.cjs"
-    expect(page.locator("#first-report")).to_contain_text("in signed mode. 1 call was counted", timeout=20_000)
+    expect(page.locator("#first-report")).to_contain_text("1 call was counted", timeout=20_000)
     page.get_by_text("Node.js", exact=True).click()
     script.write_text(page.locator("#node").inner_text())
     assert run_in_shell(f'{shell}\n"$0" "$1"', find_program("node"), script).endswith("200\n")
@@ -201,7 +201,7 @@ def test_three_people_of_one_team_approve_an_outside_provider(
     expect(ada.get_by_text("Platform/infra: no one can sign this yet.")).to_be_visible()
     ada.get_by_role("link", name="add a rule that these people can meet").click()
     ada.get_by_role("button", name="Save").click()
-    ada.get_by_text("Required signatures").click()
+    ada.locator("summary", has_text="Why").click()
     expect(ada.get_by_text("rule “Integrations with stripe”")).to_be_visible()
     expect(ada.get_by_text("can't finish")).to_have_count(0)
     sign(ada, "Sign and submit for review")

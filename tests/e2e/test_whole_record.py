@@ -113,7 +113,7 @@ def test_a_whole_record_is_written_reviewed_twice_and_changed(visit, picture):
     author.write("contracts.0.base_urls.0.url", "https://127.0.0.1:9161/v1")
     submit(author, "Two retries, as Paul suggested.")
     pages["paul"].goto(f"{ADDRESS}/review/")
-    expect(pages["paul"].locator("#changes")).to_contain_text("2 changes since round 1, which you returned")
+    expect(pages["paul"].locator("#changes")).to_contain_text("2 changes since you returned it")
     expect(pages["paul"].locator("#discussion")).to_contain_text("Applied")
     expect(pages["paul"].locator('[id="block-contracts.0.policy.retry"]')).to_contain_text("13.4 s → 9.6 s")
     picture(pages["paul"], "second-round")

@@ -5,7 +5,6 @@ from collections import Counter
 from django.utils.html import format_html_join
 from django.utils.safestring import SafeString
 
-from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Finding, Severity
 from registry.design.record.policy import LIMITS_BY_ACTION
@@ -16,6 +15,12 @@ from registry.document.nodes import Node
 from registry.document.reading.canvas import Canvas
 from registry.document.reading.drawing import Drawing
 from registry.services.monitoring.promises.promise import Promise, State
+
+_COUNTED_AS = {
+    Severity.ERROR: ("error", "Must fix"),
+    Severity.WARNING: ("error", "Must fix"),
+    Severity.HINT: ("hint", "Could add"),
+}
 
 
 def render_margin(canvas: Canvas) -> SafeString:
@@ -87,9 +92,9 @@ def _count_remarks(view: DocumentView, contract_address: str) -> SafeString:
     counts: Counter[tuple[str, str]] = Counter()
     for address, findings in view.findings_by_block.items():
         if is_within(address, contract_address):
-            counts.update((finding.severity, finding.severity) for _, finding in findings)
+            counts.update(_COUNTED_AS[finding.severity] for _, finding in findings)
     for address in view.live_values:
         if is_within(address, contract_address):
-            counts["live", "live difference"] += 1
-    remarks = [(kind, format_count(count, noun)) for (kind, noun), count in sorted(counts.items())]
-    return format_html_join(" ", '<span class="remark is-{} is-count" tabindex="-1">{}</span>', remarks)
+            counts["live", "Live differences"] += 1
+    remarks = [(kind, label, count) for (kind, label), count in sorted(counts.items())]
+    return format_html_join(" ", '<span class="remark is-{} is-count" tabindex="-1">{}: {}</span>', remarks)

@@ -46,7 +46,7 @@ def list_changed_descriptions(earlier: Review, review: Review) -> list[str]:
 def _describe(earlier: Review, review: Review) -> str:
     changes = sign_requests.list_changes(summarize(earlier.record, review.record, Verdict()))
     changes += [f"The API description {name}" for name in list_changed_descriptions(earlier, review)]
-    since = f"since you read round {earlier.round} of this review"
+    since = "since you last read this version"
     if changes:
         return sign_requests.format_list(f"Changes {since}:", changes, sign_requests.MAX_LINES)
     if earlier.document != review.document:

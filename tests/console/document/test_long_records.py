@@ -15,7 +15,7 @@ def test_a_folded_contract_counts_its_errors_and_opens_from_a_link(draft, ann):
     contract = window.root.descend("contracts.7")
     window.type("contracts.7.errors.0.action", "")
     blocks = window.post([], remarks=remarks).json()["blocks"]
-    assert read_text(parse(blocks[contract.id]).select_one(".is-error")) == "1 error"
+    assert read_text(parse(blocks[contract.id]).select_one(".is-error")) == "Must fix: 1"
     assert all(place.count(".") < 2 for place in blocks)
     opened = parse(window.client.get(page.find(id="contract-8").a["href"].partition("#")[0]).content)
     assert [part["id"] for part in opened.select(".contract")] == [f"all-of-{contract.id}"]

@@ -22,7 +22,7 @@ def find_number(page):
 
 def count(page):
     link = find_number(page)
-    return int(read_text(link).split()[0]) if link else 0
+    return int(read_text(link).split()[-1]) if link else 0
 
 
 def press_submit(client):
@@ -53,14 +53,15 @@ def edit_at_random(window, rng):
 @pytest.mark.slow
 @pytest.mark.long("sweeps")
 @pytest.mark.parametrize("kind", [template.name for template in TEMPLATES])
-def test_the_number_is_zero_exactly_when_submit_succeeds(kind, catalog, ann):
+def test_the_number_is_that_of_the_dialog_and_only_errors_stop_it(kind, catalog, ann):
     rng, client = random.Random(kind), start(ann, kind)
     window = Window(client)
     bar = client.get(DESIGN).content
     for step in range(EDITS):
-        assert (count(bar) == 0) == press_submit(client), step
-        heading = parse(client.get(SUBMIT).content).find(id="errors")
-        assert count(bar) == (int(read_text(heading).split()[1]) if heading else 0), step
+        dialog = parse(client.get(SUBMIT).content)
+        errors, warnings = (dialog.select(f"section.is-{severity} > p") for severity in ("error", "warning"))
+        assert (not errors) == press_submit(client), step
+        assert count(bar) == len(errors) + len(warnings), step
         bar = edit_at_random(window, rng)
 
 
@@ -74,7 +75,7 @@ def test_the_number_leads_from_one_yellow_blank_to_the_next_without_a_script(cat
     for address in needed:
         window.type(address, "")
     page = client.get(DESIGN).content
-    assert read_text(find_number(page)) == "2 things before you can submit"
+    assert read_text(find_number(page)) == "Must fix: 2"
     assert [blank["data-address"] for blank in parse(page).select(".is-needed")] == needed
     assert not press_submit(client)
     for address in (*needed, needed[0]):
@@ -94,16 +95,16 @@ def test_too_many_settings_count_and_the_submit_page_says_why(draft, ann, monkey
     client = sign_in(ann)
     monkeypatch.setattr(obstacles, "MAX_BODY_SIZE", 1_500)
     link = find_number(client.get(DESIGN).content)
-    assert read_text(link) == "1 thing before you can submit"
+    assert read_text(link) == "Must fix: 1"
     assert "the limit is 1,500. Split the integration in two." in text(client.get(link["href"]))
     assert not press_submit(client)
 
 
-def test_a_warning_is_reachable_and_not_counted(draft, ann):
+def test_a_warning_is_counted_and_reachable(draft, ann):
     window = Window(sign_in(ann))
     window.type("contracts.0.policy.retry.jitter", "none")
     page = window.client.get(DESIGN).content
-    link = parse(page).find("a", string="Warnings to fix or explain")
-    assert count(page) == 0
+    link = find_number(page)
+    assert count(page) == 1
     assert parse(page).select(link["data-next"])
-    assert parse(window.client.get(link["href"]).content).find(id=link["href"].partition("#")[2])
+    assert parse(window.client.get(link["href"]).content).find(id="warnings")

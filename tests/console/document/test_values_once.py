@@ -27,7 +27,7 @@ def read_block(person, address):
 def test_the_margin_of_the_service_levels_only_has_what_is_known(approved, ann):
     block = read_block(ann, "sla")
     assert read_text(block).count("99.95") == 1
-    assert read_text(block.select_one(".remark")) == "Not set up No calls have been reported"
+    assert read_text(block.select_one(".remark")) == "Not set up: No calls have been reported"
 
 
 def test_the_overview_names_the_live_version_once(approved, ann):

@@ -69,7 +69,7 @@ def test_proposed_value_is_parsed_and_accepted_into_a_new_round(
     html = markup(by_ann.get(REVIEW_URL))
     assert "<del>2</del> <ins>1</ins>" in html
     accepted = by_ann.post(f"/integrations/orders-to-payments/proposals/{comment.pk}/", {"take": "1"}, follow=True)
-    assert "A new round has started" in get_html(accepted)
+    assert "Applied, and submitted again" in get_html(accepted)
     following = Review.objects.open().get()
     assert (following.round, following.record.contracts[0].policy.retry.max_retries) == (2, 1)
     assert "Applied by Ann Archer" in get_html(by_ann.get(REVIEW_URL))
@@ -143,11 +143,11 @@ def start_next_round(review: Review, ann: Person) -> Review:
 
 @pytest.mark.slow
 def test_review_can_show_only_changes_since_the_last_visit(by_cora: Client, review: Review, ann: Person) -> None:
-    assert "since round" not in get_html(by_cora.get(REVIEW_URL))
+    assert "since you opened" not in get_html(by_cora.get(REVIEW_URL))
     start_next_round(review, ann)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
     alone = get_html(by_cora.get(f"{REVIEW_URL}?since=seen"))
-    assert "1 change since round 1, which you opened" in " ".join(alone.split())
+    assert "1 change since you opened it" in " ".join(alone.split())
     assert Visit.objects.get().review.round == 2
 
 
@@ -179,7 +179,7 @@ def test_an_untouched_roles_signature_is_carried_over_with_the_password(
         assert by_cora.post(url, form_data | password).status_code == 403
     assert not SignOff.objects.filter(review=second).exists()
     response = by_cora.post(url, form_data | {"password": "cora"}, follow=True)
-    assert "also applies to this round" in get_html(response)
+    assert "also applies to this text" in get_html(response)
     assert "carried over" in get_html(response)
     assert SignOff.objects.filter(review=second).get().carried_from is not None
 

@@ -57,7 +57,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     save(draft, build_record_with_warnings(), ann)
     browser = sign_in(ann)
     page = browser.get(SUBMIT)
-    assert "Recommended fields that are still empty" in text(page)
+    assert "Could add" in text(page)
     assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 400
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1
@@ -68,7 +68,7 @@ def test_someone_who_works_alone_is_asked_for_no_reason(draft, ada, ann):
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)
     save(draft, build_record_with_warnings(), ann)
-    assert "to justify" in text(sign_in(ann).get(SUBMIT))
+    assert "Must fix, or justify" in text(sign_in(ann).get(SUBMIT))
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     page = sign_in(ann).get(SUBMIT)
     assert "Calls are not authenticated." in text(page)

@@ -145,7 +145,7 @@ def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(a
     assert "Moving house" in newer
     assert read_text(page.select(".change-kind")[1]) == "Breaking since 1.0"
     assert "/elsewhere" in older
-    assert read_text(page.find(id="changes")).startswith("1 change since round 1")
+    assert read_text(page.find(id="changes")).startswith("1 change since you returned it")
 
 
 def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora):
@@ -169,9 +169,9 @@ def test_without_a_timeout_the_worst_case_has_no_limit(draft, ann, cora):
     submit(document, ann)
     page = parse(sign_in(cora).get(REVIEW).content)
     assert "Worst case: 1 attempt, and no total timeout is signed." in read_text(page.select_one(".connections"))
-    [line] = page.select("[data-not-stated]")
+    [line] = page.select("[data-could-add]")
     assert "Overview: Impact if down · " in read_text(line)
-    assert read_text(page).count("Not stated.") == 1
+    assert read_text(page).count("Could add") == 1
 
 
 def test_the_opening_ignores_the_name_of_a_protocol_that_was_chosen_before():

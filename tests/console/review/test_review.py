@@ -41,11 +41,10 @@ def test_submit_page_lists_the_required_signers(draft: Revision, ann: Person, zo
     with QueryLimit(20):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
-    seats = text(page).split("Required signatures: ")[1].partition(" approver ")[2]
-    assert seats.startswith(
-        "Author You, Ann Archer Consumer team lead Cora Cole Provider team lead Paul Pratt "
-        "Platform/infra Ivy Ives Approver Zoe Zimmer These signatures are required by the default rule"
-    )
+    assert (
+        "Who signs Why These signatures are required by the default rule. Consumer team lead Cora Cole "
+        "Provider team lead Paul Pratt Platform/infra Ivy Ives Approver Zoe Zimmer You sign as author"
+    ) in text(page).replace(" .", ".")
 
 
 def test_a_role_nobody_can_sign_is_named_before_submission(draft: Revision, ann: Person) -> None:
@@ -264,9 +263,9 @@ def test_new_round_shows_void_signatures_and_reason_to_sign_again(
     fresh = save_section(draft, "sla", {"rto": "PT2H"}, by=ann)
     submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second try")
     page = text(sign_in(paul).get(REVIEW))
-    assert "You signed an earlier round. Since then Service levels changed, which your role covers." in page
+    assert "You signed an earlier text. Since then Service levels changed, which your role covers." in page
     assert page.count("Round 1. Void: Withdrawn by Ann Archer: Again, better") == 2
-    assert "You signed an earlier round" not in text(sign_in(cora).get(REVIEW))
+    assert "which your role covers" not in text(sign_in(cora).get(REVIEW))
 
 
 def test_changes_are_shown_against_the_revision_in_force(approved: Integration, ann: Person, cora: Person) -> None:

@@ -38,7 +38,7 @@ def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
         for url in (changes_url, f"{REVIEW}?since=seen"):
             page = browser.get(url)
             assert list_new_values(page) == {"Pay the drivers."}
-            assert f"since round 1, which you {answer}" in text(page)
+            assert f"since you {answer} it" in text(page)
     assert find_changes_url(browser.get(REVIEW), answer) == changes_url
     assert list_new_values(sign_in(ann).get(changes_url)) == {"Pay the drivers."}
 
@@ -78,7 +78,7 @@ def test_a_changed_api_description_is_named_although_the_record_is_the_same(revi
     submit_again(second, ann)
     page = text(sign_in(cora).get(f"{REVIEW}?since=seen"))
     assert "No differences" not in page
-    assert "The API description of payments-api has changed since that round." in page
+    assert "The API description of payments-api has changed since you" in page
 
 
 def test_the_next_rounds_note_starts_from_the_earlier_one(review, ann, cora):

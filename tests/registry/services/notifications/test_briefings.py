@@ -32,7 +32,7 @@ def test_each_signer_reads_what_changed_since_their_own_round(review, sign, cora
     submit_again(second, "PT9H")
     mails = receive_mails()
     for username in ("cora", "ivy"):
-        assert "Changes since you read round 1" in mails[username]
+        assert "Changes since you last read this version" in mails[username]
         assert "→ 9 h" in mails[username]
         assert "7 h" not in mails[username]
     assert "7 h → 9 h" in mails["paul"]
