@@ -12,7 +12,7 @@ from django.http import HttpResponseBase, QueryDict
 
 from console.accounts import account, recovery
 from console.authoring import followed_sources, labels, lifecycle, lists, yaml_editor
-from console.authoring.importing import imports, landscape_imports
+from console.authoring.importing import imports, landscape_imports, many_documents
 from console.catalog import custom_fields
 from console.dead_letters import (
     brokers,
@@ -74,6 +74,9 @@ INVITATION = Buttons(
     invitation.accept, {"sso": invitation.accept_with_single_sign_on, "repeated": invitation.set_password}
 )
 IMPORT_NEW = Buttons(imports.new, {"create": imports.create})
+IMPORT_DOCUMENTS = Buttons(
+    many_documents.preview, {"create": many_documents.create, "descriptions": many_documents.import_descriptions}
+)
 IMPORT_INTO_DRAFT = Buttons(imports.into_draft, {"create": imports.save_into_draft})
 LABELS = Buttons(labels.label, {"act=tag": labels.tag, "act=untag": labels.untag, "act=owner": labels.set_owner})
 YAML = Buttons(yaml_editor.edit_yaml, {"clash": yaml_editor.resolve_conflict, "check": yaml_editor.check})

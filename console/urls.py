@@ -236,6 +236,7 @@ urlpatterns = [
     protected_path("landscape/import/", landscape_imports.choose, "landscape-import"),
     protected_path("landscape/import/<uuid:upload>/", buttons.LANDSCAPE_PREVIEW, "landscape-import-preview"),
     protected_path("imports/<uuid:upload>/", buttons.IMPORT_NEW, "import-new"),
+    protected_path("imports/<uuid:upload>/documents/", buttons.IMPORT_DOCUMENTS, "import-documents"),
     protected_path("imports/<uuid:upload>/source/", imports.source, "import-source"),
     protected_path("integrations/<plain:slug>/", overview.overview, "integration"),
     protected_path("integrations/<plain:slug>/design/", document.document, "design"),

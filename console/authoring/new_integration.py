@@ -12,7 +12,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import first_answers, imports, matching
+from console.authoring.importing import first_answers, imports, many_documents, matching
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors
@@ -116,6 +116,11 @@ def new(request: PageRequest) -> HttpResponse:
         return _render_first_page(request)
     form = NewIntegrationForm(request.POST)
     form.full_clean()
+    try:
+        if table := many_documents.receive(request, form.cleaned_data):
+            return table
+    except Invalid as error:
+        return _render_page(request, form, brought=imports.UploadResult(None, problems=tuple(error.problems)))
     upload, is_expired = _find_kept_file(request)
     if imports.PasteForm.read(request)["text"].strip() or has_upload(request):
         brought = imports.receive_upload(request)

@@ -20,6 +20,22 @@ class Blank:
     typed: str
     choices: Mapping[str, str] | None
 
+    @property
+    def is_shared(self) -> bool:
+        """Whether it can also be answered for all rows."""
+        return self.subject in CHOICES
+
+
+@dataclass(frozen=True, slots=True)
+class TeamBlank:
+    """A system without a team."""
+
+    slug: str
+    name: str
+    typed: str
+    is_external: bool | None = None
+    """None if the catalog has the system, so that this isn't asked."""
+
 
 def build_blanks(subjects: Iterable[str], row: object, posted: Mapping[str, Any]) -> list[Blank]:
     blanks = []
@@ -52,6 +68,8 @@ def read_entry_answers(entries: Iterable[ChangeSetEntry], posted: Mapping[str, A
     answers_by_entry = {}
     for entry in entries:
         answers: dict[str, Any] = dict(read_answers(entry.preview.get("blanks", ()), entry.pk, posted))
+        if (consumer := posted.get(f"consumer-{entry.pk}")) in entry.preview.get("sideless", ()):
+            answers["consumer"] = consumer
         for system in entry.preview.get("teamless", ()):
             if team := read_team(system, posted):
                 answers.setdefault("teams", {})[system] = team
@@ -64,14 +82,19 @@ def build_context(entries: Iterable[ChangeSetEntry], posted: Mapping[str, Any]) 
     blanks, subjects, slugs = {}, set(), set()
     for entry in entries:
         blanks[entry.pk] = build_blanks(entry.preview.get("blanks", ()), entry.pk, posted)
+        if systems := entry.preview.get("sideless"):
+            name = f"consumer-{entry.pk}"
+            blanks[entry.pk].append(Blank("consumer", name, posted.get(name, ""), {slug: slug for slug in systems}))
         subjects.update(entry.preview.get("blanks", ()))
         slugs.update(entry.preview.get("teamless", ()))
     names = dict(System.objects.filter(slug__in=slugs).values_list("slug", "name"))
     return {
         "blanks": blanks,
-        "has_blanks": bool(subjects or slugs),
+        "has_blanks": bool(slugs) or any(blanks.values()),
         "shared_blanks": build_shared_blanks(subjects, posted),
-        "teamless": [(slug, names.get(slug, slug), posted.get(f"team-of-{slug}", "")) for slug in sorted(slugs)],
+        "teamless": [
+            TeamBlank(slug, names.get(slug, slug), posted.get(f"team-of-{slug}", "")) for slug in sorted(slugs)
+        ],
         "typed_team": posted.get("team", ""),
         "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
     }

@@ -6,11 +6,13 @@ First versions are listed one by one, and none is ticked.
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from registry.design.change_sets.summaries import Line, Summary, find_largest_group
 from registry.models import ChangeSetEntry
 from registry.services.change_sets.signing import WaitingRecord
 
+Text = TypeVar("Text", Line, str)
 Sentences = list[tuple[str, list[str]]]
 """Sentences, each with the names of the records that it applies to. No names means all records."""
 
@@ -73,6 +75,7 @@ class SigningList:
         self.is_tie = not largest
         self.first_versions = [record for record in self.records if record.summary.is_first_version]
         self.common_first_lines = _list_common([record.summary.lines for record in self.first_versions])
+        self.common_first_effects = _list_common([record.effects for record in self.first_versions])
         changes = [record for record in self.records if not record.summary.is_first_version]
         self.groups = _group(changes, largest)
         self.unticked_count = sum(record.entry.pk not in largest for record in changes)
@@ -98,7 +101,7 @@ def _group(records: Sequence[WaitingRecord], largest: set[int]) -> list[Group]:
     return sorted(groups.values(), key=lambda group: (not group.is_largest, -len(group.records)))
 
 
-def _list_common(line_lists: Sequence[Sequence[Line]]) -> list[Line]:
+def _list_common(line_lists: Sequence[Sequence[Text]]) -> list[Text]:
     if len(line_lists) < 2:
         return []
     shared = set.intersection(*map(set, line_lists))

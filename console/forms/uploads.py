@@ -72,7 +72,7 @@ def has_upload(request: PageRequest) -> bool:
 
 def read_files(request: PageRequest) -> list[tuple[str, bytes]]:
     """Return the path and content of each uploaded file. Raises Invalid."""
-    files = [(file.path, file.read()) for file in request.FILES.getlist("file") if isinstance(file, _File)]
+    files = [(file.path, file.open().read()) for file in request.FILES.getlist("file") if isinstance(file, _File)]
     if _EXCEEDED in request.META:
         raise Invalid([request.META[_EXCEEDED]])
     return files

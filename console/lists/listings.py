@@ -1,6 +1,6 @@
 """The lists of the console. The query string of a list's address contains its filters, order and columns."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlencode
@@ -169,6 +169,18 @@ def clean_param(text: str, max_length: int = MAX_VALUE_LENGTH) -> str:
     return text.replace("\x00", "").strip()[:max_length]
 
 
+def format_keys(keys: Iterable[int]) -> str:
+    """Return the filter for these integrations, such as "3-7,12-12". If that is too long, it takes in the gaps."""
+    ranges: list[list[int]] = []
+    for key in sorted(keys):
+        if ranges and ranges[-1][1] == key - 1:
+            ranges[-1][1] = key
+        else:
+            ranges.append([key, key])
+    text = ",".join(f"{first}-{last}" for first, last in ranges)
+    return text if len(text) <= MAX_VALUE_LENGTH else f"{ranges[0][0]}-{ranges[-1][1]}"
+
+
 def read_cursor(query: QueryDict) -> str:
     return clean_param(query.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
 
@@ -176,6 +188,8 @@ def read_cursor(query: QueryDict) -> str:
 def _describe_filter(name: str, value: str) -> str:
     if name == "q":
         return f"“{value}”"
+    if name == "keys":
+        return "From one import"
     if value in (ME, NOBODY):
         return f"{labels.format_field(name)}: {value[1:]}"
     label = labels.format_choice(value).lower() if name in CHOICES else value
@@ -208,6 +222,7 @@ INTEGRATIONS = Listing(
         "system",
         "role",
         "finding",
+        "keys",
         *DAY_LABELS,
     ),
     columns=(

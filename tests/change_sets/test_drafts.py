@@ -3,7 +3,7 @@
 import pytest
 from bs4 import BeautifulSoup
 
-from registry.models import ChangeSet, HouseRule, Integration, Organisation, Review, Revision, SignOff, Team
+from registry.models import ChangeSet, HouseRule, Integration, Organisation, Review, ReviewMode, Revision, SignOff, Team
 from registry.services.authoring import attachments, integrations, revisions
 from registry.services.catalog import entries
 from registry.services.change_sets import starting
@@ -54,13 +54,17 @@ def test_each_signer_confirms_once_and_no_first_version_is_ticked(ann, cora, pau
     assert sorted(Integration.objects.exclude(in_force=None).values_list("slug", flat=True)) == ["one", "two"]
 
 
-def test_a_set_asks_for_what_a_single_submission_asks_for(ann):
+@pytest.mark.parametrize("mode", ReviewMode.values)
+def test_a_set_asks_for_what_a_single_submission_asks_for(ann, mode):
+    Organisation.objects.update_or_create(pk=1, defaults={"review_mode": mode})
+    ann.groups.add(landscape.get_group("approvers"))
     single = steps.submit_alone(add_draft("single", ann), ann)
     add_draft("one", ann)
     choose(ann, "one")
     send_preview(ann)
     in_set = Review.objects.get(integration__slug="one")
     assert (in_set.minimums, in_set.content_hash) == (single.minimums, single.content_hash)
+    assert in_set.is_open == (mode != ReviewMode.ALONE)
 
 
 def test_what_cannot_be_submitted_is_left_out_with_its_reason(approved, ann):
@@ -76,7 +80,9 @@ def test_what_cannot_be_submitted_is_left_out_with_its_reason(approved, ann):
     assert "is in review" in read_row(page, "waiting").text
     assert "Submit it on its own" in read_row(page, "old").text
     assert "It has no draft" in read_row(page, approved.name).text
-    assert "submitted 1 of 1" in text(send_preview(ann))
+    page = send_preview(ann)
+    assert "submitted 1 of 1" in text(page)
+    assert "New set for the remaining 3" in text(page)
 
 
 def test_one_justification_serves_the_same_warning_in_all_drafts(ann, zoe):

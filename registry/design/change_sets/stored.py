@@ -67,11 +67,12 @@ class Preview(TypedDict, total=False):
     etag: str
     has_files: bool
     hint_count: int
-    # Of a draft with errors: the first ones, and the values and the teams of systems that its preview asks for.
+    # Of a draft with errors: the first ones, and the values, teams and roles that its preview asks for.
     errors: list[dict[str, str]]
     error_count: int
     blanks: list[str]
     teamless: list[str]
+    sideless: list[str]
     # For its signers.
     kept_values: list[str]
     call_effects: list[str]

@@ -29,6 +29,8 @@ class Essentials:
     type: str = ""
     criticality: str = ""
     topic: str = ""
+    consumer: str = ""
+    """One of `list_sideless_systems`. The other one is then the provider."""
     teams: Mapping[str, str] = field(default_factory=dict)
     """The slug of each system's team."""
 
@@ -45,8 +47,16 @@ def list_open_choices(record: DesignRecord) -> list[str]:
     return names
 
 
+def list_sideless_systems(record: DesignRecord) -> list[str]:
+    """Return both systems if their roles are open, as for a sheet's source and target without a protocol."""
+    systems = [party.system for party in record.parties if party.system and not party.role]
+    return systems if len(set(systems)) == len(record.parties) == 2 else []
+
+
 def fill(record: DesignRecord, slug: str, answers: Essentials) -> dict[str, Any]:
     """Return the document with the answers in its blanks. No stated value is replaced."""
+    if answers.consumer in list_sideless_systems(record):
+        record = _assign_sides(record, answers.consumer)
     document = copy.deepcopy(dict(documents.dump(record)))
     overview = {"criticality": answers.criticality, "type": answers.type}
     if _lacks_protocol(record) and _fits_type(answers.protocol, record):
@@ -61,6 +71,15 @@ def fill(record: DesignRecord, slug: str, answers: Essentials) -> dict[str, Any]
         if team := answers.teams.get(party.get("system")):
             party.setdefault("team", team)
     return document
+
+
+def _assign_sides(record: DesignRecord, consumer: str) -> DesignRecord:
+    document = copy.deepcopy(dict(documents.dump(record)))
+    for party in document["parties"]:
+        party["role"] = "consumer" if party["system"] == consumer else "provider"
+        for contract in document.get("contracts", ()):
+            contract.setdefault(party["role"], party["system"])
+    return documents.parse(document)
 
 
 def _lacks_protocol(record: DesignRecord) -> bool:

@@ -1,5 +1,6 @@
 """Integrations between systems."""
 
+import re
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Any, Self
@@ -59,6 +60,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         owner: str = "",
         findings: str = "",
         finding: str = "",
+        keys: str = "",
         live_on: str = "",
         checked_before: str = "",
         checked_since: str = "",
@@ -98,6 +100,8 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
             integrations = integrations.filter(custom_fields__contains=dict(custom_values))
         if finding:
             integrations = integrations.with_finding(finding)
+        if keys:
+            integrations = integrations.with_keys(keys)
         return integrations.with_findings_level(findings).mentioning(search)
 
     def with_live(self) -> Self:
@@ -145,6 +149,13 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
     def with_tag(self, slug: str) -> Self:
         tag = Subquery(get_manager("Tag").filter(slug=slug).values("pk"))
         return self.filter(Exists(get_manager("Tagging").filter(integration=OuterRef("pk"), tag=tag)))
+
+    def with_keys(self, ranges: str) -> Self:
+        """Select by ranges of keys, such as "3-7,12-12"."""
+        condition = models.Q(pk__in=[])
+        for first, last in re.findall(r"([0-9]{1,18})-([0-9]{1,18})", ranges):
+            condition |= models.Q(pk__range=(int(first), int(last)))
+        return self.filter(condition)
 
     def with_finding(self, code: str) -> Self:
         """Select integrations whose newest version or a live one had a finding of this rule at the last check."""

@@ -160,6 +160,15 @@ def find_or_add_team(name: str, *, path: str, by: Person) -> Team:
     return team
 
 
+@transaction.atomic
+def resolve_parties(sides: list[Side], *, by: Person) -> list[dict[str, str]]:
+    """Return the sides as parties of a record, and add the systems and teams that are new."""
+    resolver = _Resolver(by)
+    parties = resolver.resolve_all(sides)
+    resolver.validator.raise_if_invalid()
+    return parties
+
+
 def _find_only_team(systems: dict[Side, System | None]) -> str:
     """Return the team that is enough for both sides if the user works alone, or else an empty string."""
     teams = [side.team or (system.team.slug if system and system.team else "") for side, system in systems.items()]

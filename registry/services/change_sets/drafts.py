@@ -34,6 +34,9 @@ def preview(entry: ChangeSetEntry, *, by: Person, answers: dict[str, Any] | None
         _check(entry, draft, by)
     except DoesNotFit as error:
         entry.obstacle = str(error)
+        if entry.integration.current_id == entry.integration.in_force_id:
+            # A set that continues this one has nothing to do for it.
+            entry.preview["is_done"] = True
     entry.save()
 
 
@@ -84,7 +87,11 @@ def _list_blanks(draft: Revision, findings: list[Finding]) -> Preview:
         blanks.append("topic")
     paths = {path for error in errors for path in (error.path, *error.further_paths)}
     systems = [party.system for party in draft.record.parties if party.system and not party.team]
-    return {"blanks": blanks, "teamless": [system for system in systems if f"parties[{system}].team" in paths]}
+    return {
+        "blanks": blanks,
+        "teamless": [system for system in systems if f"parties[{system}].team" in paths],
+        "sideless": essentials.list_sideless_systems(draft.record),
+    }
 
 
 def submit(entry: ChangeSetEntry, *, by: Person, seen: Preview, note: str, **submission: Any) -> None:

@@ -76,12 +76,11 @@ def read(source: str, options: ImportOptions) -> ImportResult:
         reader.report.note_left_out((blank.start, ""), f"This section is not filled in: {title[:200]}")
     if is_marked:
         reader.generated_lines |= reader.diagram_lines
-    for line in reader.generated_lines if is_marked or reader.can_ask else ():
-        excluded.add(line)
-        if is_marked:
+        for line in reader.generated_lines:
             reader.report.note_taken((line, ""), "", "The registry writes the cover, history and diagrams itself.")
-        elif not blanks.is_template_text(lines[line - 1]):
-            reader.report.note_skipped((line, ""), f"“{to_plain_text(lines[line - 1].strip('| '))}”")
+    is_cover_blank = all(blanks.is_template_text(lines[line - 1]) for line in reader.generated_lines)
+    if is_marked or (reader.can_ask and is_cover_blank):
+        excluded |= reader.generated_lines
     for _, line, section, about, heading, note_text in exported_notes:
         if line not in excluded:
             reader.add_note(

@@ -72,13 +72,13 @@ def test_a_comment_of_word_stands_with_the_text_that_it_is_about(kind):
 
 
 @pytest.mark.slow
-def test_the_preview_asks_for_a_urls_environment_and_shows_the_approvals_that_it_drops(client, ann, catalog):
+def test_the_preview_asks_for_a_urls_environment_and_keeps_the_approvals_as_a_note(client, ann, catalog):
     client.force_login(ann)
     approval = "## Approval\n\n| Role | Name | Date | Signature |\n|--|--|--|--|\n| Approver | Zed | | After a test |"
     page = upload_file(client, CONTRACT + ENDPOINT.replace("uat.example.com", "127.0.0.1") + approval, "a.md")
     assert "each URL for? https://127.0.0.1" in select_text(page, "#decisions")
-    assert "After a test" in select_text(page, "#not-kept")
-    assert not page.context["preview"].record.notes
+    [note] = page.context["preview"].record.notes
+    assert (note.title, "After a test" in note.text) == ("Original document: Approval", True)
 
 
 @pytest.mark.slow

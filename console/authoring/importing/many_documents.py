@@ -1,0 +1,245 @@
+"""Many design documents become many drafts: one table previews them, and one button creates them."""
+
+import uuid
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from django.contrib import messages
+from django.db.models import Q
+from django.http import HttpResponse
+from django.shortcuts import redirect, render
+from django.urls import reverse
+from django.views.decorators.http import require_http_methods, require_POST
+
+from console.authoring.importing import imports
+from console.change_sets import blanks
+from console.current_user import get_user
+from console.forms.uploads import read_files
+from console.lists.listings import clean_param, format_keys
+from console.requests import PageRequest
+from registry.access import permissions
+from registry.design.quantities.plurals import format_count, join_words
+from registry.design.writing.essentials import Essentials
+from registry.models import Integration, Person, System, Team
+from registry.services.authoring import document_batches, document_drafts, uploads
+from registry.services.authoring.document_batches import Batch, Outline
+from registry.services.authoring.document_drafts import ROLES
+from registry.support.errors import Invalid
+from registry.support.names import derive_slug
+
+MAX_SUGGESTIONS = 500
+MAX_NAMED_FILES = 5
+MAX_TYPED_LENGTH = 1_000
+
+
+@dataclass(slots=True, kw_only=True)
+class Row:
+    """A file of the table. Without an `outline`, it isn't read yet."""
+
+    number: int
+    path: str
+    outline: Outline | None
+    created: Integration | None
+    texts: dict[str, str] = field(default_factory=dict)
+    """The name and the two systems."""
+    blanks: list["blanks.Blank"] = field(default_factory=list)
+    is_ticked: bool = True
+    problems: list[str] = field(default_factory=list)
+
+    @property
+    def is_open(self) -> bool:
+        return bool(self.outline and not self.outline.problem and not self.created)
+
+
+def receive(request: PageRequest, typed: Mapping[str, Any]) -> HttpResponse | None:
+    """Lead to the table if several documents were chosen in *New integration*. Raises Invalid if they are too many."""
+    upload = document_batches.store(read_files(request), by=get_user(request))
+    if upload is None:
+        return None
+    query = {"criticality-all": typed.get("criticality"), **{role: typed.get(role) for role in ROLES}}
+    if any(value for name, value in typed.items() if name not in ("start", "criticality", *ROLES)):
+        messages.info(request, "Of what you typed, only the two systems and the criticality apply to many documents.")
+    query = {name: clean_param(text) for name, text in query.items() if text}
+    return redirect(reverse("import-documents", args=[upload.pk], query=query))
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def preview(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
+    batch = _find_batch(request, upload)
+    if batch is None:
+        return imports.render_expired(request, reverse("integration-new"))
+    rows = _build_rows(request, batch)
+    _mark_taken_names(rows)
+    return _render_table(request, batch, rows)
+
+
+@require_POST
+def create(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
+    """Create the drafts of the ticked rows. The table comes back if one is refused, or if the time is up."""
+    batch = _find_batch(request, upload)
+    if batch is None:
+        return imports.render_expired(request, reverse("integration-new"))
+    rows = _build_rows(request, batch)
+    _create_drafts(request, batch, [row for row in rows if row.is_open and row.is_ticked])
+    created = batch.find_created()
+    for row in rows:
+        row.created = created.get(row.path)
+    if not created or any(row.outline is None or (row.is_open and row.is_ticked) for row in rows):
+        return _render_table(request, batch, rows, is_unfinished=True)
+    messages.success(request, f"{format_count(len(created), 'draft')} from {batch.upload.filename}.")
+    if paths := [row.path for row in rows if not row.created]:
+        if len(paths) > MAX_NAMED_FILES:
+            paths[MAX_NAMED_FILES:] = [f"{len(paths) - MAX_NAMED_FILES} more"]
+        messages.warning(request, f"Not imported: {join_words(paths)}.")
+    return redirect(_build_list_url(rows))
+
+
+@require_POST
+def import_descriptions(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
+    """Read the files as the API descriptions of one integration instead."""
+    batch = _find_batch(request, upload)
+    if batch is None:
+        return imports.render_expired(request, reverse("integration-new"))
+    content, filename = bytes(batch.upload.content), batch.upload.filename
+    try:
+        return redirect("import-new", uploads.validate_and_store(content, filename=filename, by=get_user(request)).pk)
+    except Invalid as error:
+        return _render_table(request, batch, _build_rows(request, batch), refusal=error)
+
+
+def _find_batch(request: PageRequest, key: uuid.UUID) -> Batch | None:
+    by = get_user(request)
+    permissions.require_creator(by)
+    upload = uploads.find(key, by=by)
+    return Batch(upload) if upload and upload.format == document_batches.FORMAT else None
+
+
+def _read_typed(request: PageRequest) -> dict[str, str]:
+    sent = request.GET.dict() | request.POST.dict()
+    return {name: clean_param(str(text), MAX_TYPED_LENGTH) for name, text in sent.items()}
+
+
+def _build_rows(request: PageRequest, batch: Batch) -> list[Row]:
+    typed, created = _read_typed(request), batch.find_created()
+    outlines = batch.load_outlines()
+    slugs = {party.system for outline in outlines if outline for party in outline.parties}
+    catalog_names = dict(System.objects.filter(slug__in=slugs).values_list("slug", "name"))
+    rows = []
+    for number, (path, outline) in enumerate(zip(batch.paths, outlines, strict=True)):
+        row = Row(number=number, path=path, outline=outline, created=created.get(path))
+        rows.append(row)
+        if outline is None or not row.is_open:
+            continue
+        stated = {"name": outline.name}
+        for role in ROLES:
+            system = outline.find_system(role)
+            stated[role] = catalog_names.get(system, system) or typed.get(role, "")
+        row.texts = {name: typed.get(f"{name}-{number}", text) for name, text in stated.items()}
+        row.blanks = blanks.build_blanks(outline.open_choices, number, typed)
+        row.is_ticked = f"name-{number}" not in typed or f"take-{number}" in typed
+    return rows
+
+
+def _mark_taken_names(rows: list[Row]) -> None:
+    named_rows = [(row, derive_slug(row.texts["name"])) for row in rows if row.is_open and row.is_ticked]
+    is_namesake = Q(slug__in=[slug for _, slug in named_rows]) | Q(
+        name__in=[row.texts["name"] for row, _ in named_rows]
+    )
+    existing = dict(Integration.objects.filter(is_namesake).values_list("slug", "name"))
+    first_paths: dict[str, str] = {}
+    for row, slug in named_rows:
+        if slug in existing or row.texts["name"] in existing.values():
+            row.problems.append("The name is taken. Type another one, or untick the file.")
+        elif slug and first_paths.setdefault(slug, row.path) != row.path:
+            row.problems.append(f"{first_paths[slug]} has the same name. Type another one, or untick the file.")
+
+
+def _create_drafts(request: PageRequest, batch: Batch, rows: list[Row]) -> None:
+    typed = _read_typed(request)
+    owners = document_drafts.Owners(
+        teams={name.removeprefix("team-of-"): text for name, text in typed.items() if name.startswith("team-of-")},
+        other_team=typed.get("team", ""),
+        external={name.removeprefix("external-") for name in typed if name.startswith("external-")},
+    )
+    has_created = False
+    for row in rows:
+        if has_created and not batch.has_time:
+            return
+        answers = blanks.read_answers([blank.subject for blank in row.blanks], row.number, typed)
+        systems = {role: row.texts[role] for role in ROLES}
+        typed_row = document_drafts.Row(
+            path=row.path, name=row.texts["name"], systems=systems, answers=Essentials(**answers, teams={})
+        )
+        try:
+            document_drafts.create(batch, typed_row, owners, by=get_user(request))
+            has_created = True
+        except Invalid as error:
+            for problem in error.problems:
+                subject = problem.path.replace("_team", "'s team") or "file"
+                row.problems.append(f"The {subject} {problem.message}. {problem.fix}")
+
+
+def _list_teamless(rows: list[Row], typed: Mapping[str, str], by: Person) -> list[blanks.TeamBlank]:
+    """Return the systems that need a team. One that a document states is filled in, if this person can choose it."""
+    names, stated_teams = {}, {}
+    for row in rows:
+        if row.outline and row.is_open:
+            names |= {derive_slug(row.texts[role]): row.texts[role] for role in ROLES}
+            further_parties = [
+                party for party in row.outline.parties if party.system != row.outline.find_system(party.role)
+            ]
+            names |= {derive_slug(party.system): party.system for party in further_parties}
+            stated_teams |= {derive_slug(party.system): party.team for party in row.outline.parties if party.team}
+    names.pop("", None)
+    systems = System.objects.filter(Q(slug__in=names) | Q(name__in=names.values()))
+    known_slugs = set()
+    for system in systems:
+        for slug in {system.slug, derive_slug(system.name)}:
+            names.pop(slug, None)
+        if not system.team_id and not system.is_external:
+            names[system.slug] = system.name
+            known_slugs.add(system.slug)
+    team_names = dict(Team.objects.filter(slug__in=map(derive_slug, stated_teams.values())).values_list("slug", "name"))
+    may_add_teams = permissions.may_manage_catalog(by)
+    team_blanks = []
+    for slug, name in sorted(names.items()):
+        stated = stated_teams.get(slug, "")
+        offered = team_names.get(derive_slug(stated), stated if may_add_teams else "")
+        is_external = None if slug in known_slugs else f"external-{slug}" in typed
+        team_blanks.append(blanks.TeamBlank(slug, name, typed.get(f"team-of-{slug}", offered), is_external))
+    return team_blanks
+
+
+def _build_list_url(rows: list[Row]) -> str:
+    return reverse("integrations", query={"keys": format_keys(row.created.pk for row in rows if row.created)})
+
+
+def _render_table(
+    request: PageRequest, batch: Batch, rows: list[Row], *, is_unfinished: bool = False, refusal: Invalid | None = None
+) -> HttpResponse:
+    typed = _read_typed(request)
+    open_rows = [row for row in rows if row.is_open]
+    refused_count = sum(bool(row.problems) for row in open_rows) if is_unfinished else 0
+    context = {
+        "upload": batch.upload,
+        "rows": sorted(rows, key=lambda row: (bool(row.created), not (row.is_open and row.problems))),
+        "document_count": len(batch.documents),
+        "unlisted_count": len(batch.folder.files) - len(rows),
+        "open_count": len(open_rows),
+        "unread_count": sum(row.outline is None for row in rows),
+        "created_count": sum(bool(row.created) for row in rows),
+        "refused_count": refused_count,
+        "waiting_count": sum(row.is_ticked and not row.problems for row in open_rows),
+        "is_unfinished": is_unfinished,
+        "refusal": refusal,
+        "list_url": _build_list_url(rows),
+        "has_descriptions": any(row.outline and row.outline.is_description for row in rows),
+        "systems": System.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
+        "shared_blanks": blanks.build_shared_blanks({blank.subject for row in rows for blank in row.blanks}, typed),
+        "teamless": _list_teamless(rows, typed, get_user(request)),
+        "typed_team": typed.get("team", ""),
+        "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
+    }
+    status = 400 if refused_count or refusal else 200
+    return render(request, "console/authoring/import/documents.html", context, status=status)

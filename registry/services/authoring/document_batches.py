@@ -1,0 +1,169 @@
+"""Many design documents in one upload: stores them, and reads what the table shows of each."""
+
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cache as memoize
+
+from django.core.cache import cache
+
+from registry.access import permissions, withholding
+from registry.design.record import documents
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.writing import essentials
+from registry.formats import importers
+from registry.formats.importers import Folder, ImportOptions, ImportResult, many_documents
+from registry.formats.importers.documents.design_document import MARKDOWN
+from registry.formats.importers.many_files import read_main_file
+from registry.formats.importers.reading import archives
+from registry.formats.importers.reading.folders import MainFile
+from registry.models import Event, Integration, Person, Upload
+from registry.services.authoring import uploads
+from registry.services.catalog_names import find_slugs
+from registry.services.validation import truncate
+from registry.support.errors import Invalid
+
+FORMAT = "documents"
+MAX_DOCUMENTS = 200
+MAX_OTHER_FILES = 200
+"""Further files that are no documents are only counted."""
+MAX_REMARKS = 20
+BEGINNING_LENGTH = 1_000
+MAX_SECONDS = 40
+"""A request stops reading or creating after this time, and the next one goes on. Proxies often wait for a minute."""
+
+
+@dataclass(frozen=True, slots=True)
+class StatedParty:
+    """A party with the names that the document writes."""
+
+    role: str
+    system: str
+    team: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Outline:
+    """What a file states, or the `problem` because of which it can't become a draft here."""
+
+    name: str = ""
+    parties: list[StatedParty] = field(default_factory=list)
+    open_choices: list[str] = field(default_factory=list)
+    remarks: list[str] = field(default_factory=list)
+    beginning: str = ""
+    """The start of its text, from which a person can tell the systems."""
+    problem: str = ""
+    is_description: bool = False
+
+    def find_system(self, role: str) -> str:
+        return next((party.system for party in self.parties if party.role == role), "")
+
+
+def store(files: Sequence[tuple[str, bytes]], *, by: Person) -> Upload | None:
+    """Store the files, or the one zip archive, if they are several documents. Raises Invalid if they are too many."""
+    permissions.require_creator(by)
+    if len(files) == 1:
+        name, content = files[0]
+        with uploads.convert_errors(name):
+            folder = Folder.from_upload(content, name)
+    else:
+        name, content = f"{len(files):,} files", b""
+        folder = Folder(many_documents.number_namesakes(files))
+        folder.is_upload = True
+    count = sum(many_documents.is_document(folder, path) for path in folder.files)
+    if count < 2:
+        return None
+    if count <= MAX_DOCUMENTS:
+        return uploads.store(content or archives.pack(folder.files.items()), filename=name, format=FORMAT, by=by)
+    if any(many_documents.is_description(folder, path) for path in folder.files):
+        # A large API comes with a folder of pages about it.
+        return None
+    fix = "Import them in several parts."
+    raise Invalid([Problem("The upload", f"has {count:,} documents; the limit is {MAX_DOCUMENTS}", fix)])
+
+
+class Batch:
+    """A stored upload, for the time of one request."""
+
+    def __init__(self, upload: Upload) -> None:
+        self.upload = upload
+        self.folder = Folder.from_upload(bytes(upload.content), upload.filename)
+        paths = sorted(self.folder.files)
+        self.documents = [path for path in paths if many_documents.is_document(self.folder, path)]
+        others = sorted(set(paths).difference(self.documents))
+        others = [path for path in others if not path.lower().endswith(many_documents.ASSET_ENDINGS)]
+        self.paths = self.documents + others[:MAX_OTHER_FILES]
+        self._deadline = time.monotonic() + MAX_SECONDS
+        self._options = ImportOptions(ticked_lines=(), find_slugs=memoize(find_slugs))
+
+    @property
+    def has_time(self) -> bool:
+        return time.monotonic() < self._deadline
+
+    def read(self, path: str) -> ImportResult:
+        """Nothing is ticked, so a value that needs a decision stays text. Raises Invalid."""
+        with uploads.convert_errors():
+            return read_main_file(MainFile(self.folder, path), MARKDOWN.name, self._options)
+
+    def load_outlines(self) -> list[Outline | None]:
+        """Return an outline for each path, or None if there was no time to read it yet."""
+        prefix = withholding.build_cache_key(f"document-outline:{self.upload.pk}")
+        keys = [f"{prefix}:{position}" for position in range(len(self.paths))]
+        outlines = cache.get_many(keys)
+        new_outlines: dict[str, Outline] = {}
+        for key, path in zip(keys, self.paths, strict=True):
+            if key not in outlines and (self.has_time or not new_outlines):
+                new_outlines[key] = self._build_outline(path)
+        if new_outlines:
+            cache.set_many(new_outlines, uploads.RETENTION.total_seconds())
+        outlines |= new_outlines
+        return [outlines.get(key) for key in keys]
+
+    def _build_outline(self, path: str) -> Outline:
+        if many_documents.is_description(self.folder, path):
+            return Outline(problem="It is an API description or a record. Import it on its own.", is_description=True)
+        try:
+            if path not in self.documents:
+                importers.decode_text(self.folder.files[path])
+                return Outline(problem="It is no document in Word, Markdown, HTML or text.")
+            imported = self.read(path)
+        except (Invalid, InvalidRecord) as error:
+            problem = error.problems[0]
+            return Outline(problem=f"The file {problem.message}. {problem.fix}")
+        text = "\n\n".join(note.get("text") or "" for note in imported.document.get("notes", ()))
+        return Outline(
+            name=imported.title,
+            parties=list_parties(imported),
+            open_choices=essentials.list_open_choices(documents.parse(imported.document)),
+            remarks=_list_remarks(imported),
+            beginning=truncate(text.strip(), BEGINNING_LENGTH),
+        )
+
+    def find_created(self) -> dict[str, Integration]:
+        """Return the integrations that the uploader has made from these files, by path."""
+        events = Event.objects.filter(actor=self.upload.person_id, kind="integration.created")
+        events = events.filter(data__contains=self.upload.sha256)
+        paths = {event.chain: event.details.get("imported", {}).get("filename") for event in events}
+        integrations = Integration.objects.filter(slug__in=paths).only("slug", "name")
+        return {paths[integration.slug]: integration for integration in integrations}
+
+
+def list_parties(imported: ImportResult) -> list[StatedParty]:
+    parties = []
+    for party in imported.document.get("parties", ()):
+        if system := party.get("system"):
+            team = party.get("team") or ""
+            system_name, team_name = imported.spellings.get(system, system), imported.spellings.get(team, team)
+            parties.append(StatedParty(party.get("role") or "", system_name, team_name))
+    return parties
+
+
+def _list_remarks(imported: ImportResult) -> list[str]:
+    remarks = []
+    for block in imported.setting_blocks:
+        if block.needs_ticks:
+            remarks += [f"Stays text: {setting.quotation[:300]}" for setting in block.settings]
+    remarks += [note.text for note in imported.left_out if note.kind == "left"]
+    if len(remarks) > MAX_REMARKS:
+        remarks[MAX_REMARKS:] = [f"And {len(remarks) - MAX_REMARKS:,} more. Import it on its own to see all."]
+    return remarks

@@ -1,0 +1,144 @@
+"""Creates the draft of one document of a batch."""
+
+import copy
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from django.db import transaction
+from django.db.models import Q
+
+from registry.access import permissions
+from registry.design.record import documents
+from registry.design.record.findings import Problem
+from registry.design.record.system_names import SystemNames
+from registry.design.writing import essentials
+from registry.design.writing.renames import rename_systems
+from registry.formats.importers import ImportResult
+from registry.models import Integration, Person, Upload
+from registry.services.authoring import attachments, integrations, revisions, starting, uploads
+from registry.services.authoring.document_batches import Batch
+from registry.services.validation import clean_line
+from registry.support.errors import Invalid
+from registry.support.names import derive_slug
+
+ROLES = ("consumer", "provider")
+NOTE_TITLE = "Original document: Values that fill no field"
+Values = dict[str, Any]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Owners:
+    """Who owns the systems that have no team in the catalog, by their slugs."""
+
+    teams: Mapping[str, str] = field(default_factory=dict)
+    other_team: str = ""
+    external: Collection[str] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Row:
+    """What was typed for one document."""
+
+    path: str
+    name: str
+    systems: Mapping[str, str]
+    """By role."""
+    answers: essentials.Essentials
+
+
+def create(batch: Batch, row: Row, owners: Owners, *, by: Person) -> Integration:
+    """Create the draft with its new systems and teams, or nothing. Raises Invalid."""
+    permissions.require_creator(by)
+    missing = [subject for subject, text in {"name": row.name, **row.systems}.items() if not text.strip()]
+    if missing:
+        raise Invalid(Problem(subject, "is missing") for subject in missing)
+    name = clean_line("name", row.name)
+    systems = {role: clean_line(role, row.systems[role]) for role in ROLES}
+    slug = derive_slug(name) or derive_slug(" to ".join(systems.values()))
+    imported = batch.read(row.path)
+    with transaction.atomic():
+        # A second press of the button waits here, and then finds the draft of the first.
+        Upload.objects.select_for_update().filter(pk=batch.upload.pk).values("pk").first()
+        if Integration.objects.filter(Q(slug=slug) | Q(name=name)).exists():
+            raise Invalid([Problem("name", "is taken", "Type another one, or untick the file.")])
+        remarks: list[str] = []
+        document = _place_parties(imported, systems, owners, remarks, by)
+        _take_out_open_urls(document, imported.stated_urls, remarks)
+        if remarks:
+            note = {"title": NOTE_TITLE, "text": "\n".join(f"- {remark}" for remark in remarks)}
+            document.setdefault("notes", []).append(note)
+        record = revisions.parse(document)
+        attachments.store_imported(imported.attachments, record)
+        document = essentials.fill(record, slug, row.answers)
+        source = uploads.Source(row.path, batch.upload.sha256, imported.format, tuple(document))
+        return integrations.create(name=name, slug=slug, document=document, by=by, source=source)
+
+
+def _place_parties(
+    imported: ImportResult, systems: Mapping[str, str], owners: Owners, remarks: list[str], by: Person
+) -> Values:
+    """The typed system takes the place of the document's first one in that role."""
+    stated = copy.deepcopy(imported.document.get("parties", []))
+    names = [imported.spellings.get(party.get("system"), party.get("system") or "") for party in stated]
+    for role, name in systems.items():
+        roles = [party.get("role") for party in stated]
+        if role not in roles:
+            stated.append({"role": role})
+            names.append(name)
+            continue
+        position = roles.index(role)
+        if names[position] and identify_system(names[position]) != identify_system(name):
+            remarks.append(f"As the {role}, the document names {names[position]}.")
+        names[position] = name
+    sides = [_build_side(party.get("role"), name, owners) for party, name in zip(stated, names, strict=True)]
+    resolved = starting.resolve_parties(sides, by=by)
+    slugs = {party["role"]: party.get("system") for party in reversed(resolved)}
+    if slugs["consumer"] == slugs["provider"]:
+        raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])
+    new_slugs, parties = {}, []
+    for party, known in zip(stated, resolved, strict=True):
+        if party.get("system") and known.get("system"):
+            new_slugs[party["system"]] = known["system"]
+        if party.get("team") and known.get("team") and party["team"] != known["team"]:
+            remarks.append(f"As the team of {known['system']}, the document names {party['team']}.")
+        own = {name: party[name] for name in ("role", "contact") if party.get(name)}
+        parties.append(party | known | {"role": None} | own)
+    record = revisions.parse(imported.document)
+    document: Values = copy.deepcopy(documents.dump(rename_systems(record, SystemNames(record, None), new_slugs)))
+    for contract in document.get("contracts", ()):
+        if not any(contract.get(role) for role in ROLES):
+            contract |= {role: slugs[role] for role in ROLES}
+        for role, other in (ROLES, ROLES[::-1]):
+            if not contract.get(role) and contract.get(other) == slugs[other]:
+                contract[role] = slugs[role]
+    return document | {"parties": parties}
+
+
+def identify_system(name: str) -> str:
+    """Return the slug that the system has, or would get."""
+    system = starting.find_system(name)
+    return system.slug if system else derive_slug(name)
+
+
+def _build_side(role: str | None, name: str, owners: Owners) -> starting.Side:
+    side = starting.Side(role or "system", name)
+    system = starting.find_system(name)
+    if not name or (system and (system.team_id or system.is_external)):
+        return side
+    slug = system.slug if system else derive_slug(name)
+    if system is None and slug in owners.external:
+        return replace(side, team=owners.teams.get(slug, ""), is_external=True)
+    return replace(side, team=owners.teams.get(slug) or owners.other_team)
+
+
+def _take_out_open_urls(document: Values, stated_urls: Collection[str], remarks: list[str]) -> None:
+    """The single preview asks for the environment of such a URL."""
+    environments = starting.load_environments()
+    for contract in document.get("contracts", ()):
+        for row in list(contract.get("base_urls", ())):
+            if "url" not in row or (row["url"] in stated_urls and row.get("environment") in environments):
+                continue
+            contract["base_urls"].remove(row)
+            place = f" in {row.get('environment')}" if row["url"] in stated_urls else ""
+            remarks.append(f"Base URL of {contract.get('name', 'a contract')}{place}: `{row['url']}`")

@@ -1,0 +1,88 @@
+"""A company moves its wiki and its sheet into an empty registry."""
+
+import pytest
+from bs4 import BeautifulSoup
+from django.core.files.uploadedfile import SimpleUploadedFile
+
+from registry.models import ChangeSetRun, Integration, SignOff
+from registry.services.set_up import organisation
+from tests import landscape
+from tests.change_sets import steps
+from tests.console.authoring.importing import wiki_pages
+from tests.console.browsing import form, sign_in, text
+
+pytestmark = [pytest.mark.slow, pytest.mark.django_db]
+PAGE_COUNT, ROW_COUNT, MAX_SCREENS = 50, 5, 15
+
+
+class Visitor:
+    """Each page that answers a click is a screen. One that says "please wait" and then shows the result is one."""
+
+    def __init__(self, person, screens):
+        self.browser, self.screens = sign_in(person), screens
+
+    def open(self, url):
+        self._show(self.browser.get(url, follow=True))
+
+    def send(self, fields, url=""):
+        self._show(self.browser.post(url or self.page.request["PATH_INFO"], fields, follow=True))
+
+    def follow(self, label):
+        self.open(next(link["href"] for link in self.html.select("a") if label in link.text))
+
+    def press(self, label, fields):
+        button = next(button for button in self.html.select("main button") if label in button.text)
+        url = button.get("formaction") or button.find_parent("form").get("action", "")
+        self.send(fields | ({button["name"]: button["value"]} if button.get("name") else {}), url)
+
+    def _show(self, page):
+        if ChangeSetRun.objects.filter(finished_at=None).exists():
+            steps.work()
+            page = self.browser.get(page.request["PATH_INFO"])
+        assert page.status_code == 200, text(page)
+        self.page, self.html = page, BeautifulSoup(page.content, "lxml")
+        self.screens.append(self.html.h1.text.strip())
+
+
+def test_fifty_pages_and_a_sheet_are_approved_in_fifteen_screens():
+    author = landscape.create_person("author", "Ada Author", group="administrators")
+    approver = landscape.create_person("approver", "Abe Approver", group="approvers")
+    environments = ["Staging", "Production"]
+    organisation.set_up(
+        name="Co", own_name=author.name, environments=environments, review_mode="one_approver", by=author
+    )
+    screens = []
+    ada = Visitor(author, screens)
+
+    ada.open("/landscape/import/")
+    ada.send({"file": SimpleUploadedFile("interfaces.csv", wiki_pages.SHEET.encode())})
+    ada.send(form(ada.page, "assignments"))
+
+    ada.open("/integrations/new/")
+    ada.send({"file": [SimpleUploadedFile(*wiki_pages.write_page(number)) for number in range(PAGE_COUNT)]})
+    fields = form(ada.page, "documents")
+    fields |= wiki_pages.answer_systems(fields) | {"protocol-all": "rest", "criticality-all": "medium"}
+    ada.press("Create the drafts", fields)
+    assert f"{PAGE_COUNT} integrations" in text(ada.page)
+
+    ada.open("/integrations/")
+    ada.press("Submit…", {"all": "on", "query": ""})
+    fields = form(ada.page, "preview") | {"chosen": steps.list_boxes(ada.page)}
+    fields |= {"protocol-all": "database", "criticality-all": "low", "team": "Operations"}
+    fields |= {name: "customers.changed" for name in fields if name.startswith("topic-")}
+    fields |= {name: "data-lake" for name in fields if name.startswith("consumer-")}
+    ada.press("Save in the drafts", fields)
+    assert f"{PAGE_COUNT + ROW_COUNT} drafts are ready" in text(ada.page), text(ada.page)[:3000]
+    fields = form(ada.page, "preview") | {"chosen": steps.list_boxes(ada.page), "reason": "Moved", "password": "author"}
+    ada.press("Sign and submit", fields | {name: "As it runs today" for name in fields if name.startswith("why-")})
+
+    abe = Visitor(approver, screens)
+    abe.open("/")
+    abe.follow("Drafts for review")
+    assert steps.list_boxes(abe.page) == []
+    abe.follow("Select all")
+    abe.press("Sign the ticked records", {"chosen": steps.list_boxes(abe.page), "password": "approver"})
+
+    assert Integration.objects.exclude(in_force=None).count() == Integration.objects.count() == PAGE_COUNT + ROW_COUNT
+    assert SignOff.objects.count() == 2 * (PAGE_COUNT + ROW_COUNT)
+    assert len(screens) <= MAX_SCREENS, screens
