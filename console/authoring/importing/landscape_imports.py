@@ -120,8 +120,8 @@ def _describe_questions(plan: landscape_imports.Plan, *subjects: str) -> list[di
     fields = plan.landscape.editor.fields if plan.landscape.editor else {}
     values = defaultdict(list)
     for integration in plan.landscape.integrations.values():
-        for field, words in integration.values:
-            values[field].append(words)
+        for filled_field, words in integration.values:
+            values[filled_field].append(words)
     descriptions = []
     for question in plan.landscape.assignments.questions.values():
         if question.subject not in subjects:

@@ -43,7 +43,7 @@ class AssignedColumn:
     heading: str
     unit: str = ""
     """That of the times without one."""
-    flags: Mapping[str, bool] = field(default_factory=dict)
+    flags: Mapping[str, bool] | None = None
 
 
 @dataclass(slots=True)

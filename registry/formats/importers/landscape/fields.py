@@ -75,10 +75,11 @@ class RowWriter:
             if not column.unit:
                 return self._refuse(column, "The number has no unit.")
             text = f"{text} {column.unit}"
-        if text.lower() in column.flags:
+        if column.flags and text.lower() in column.flags:
             text = "yes" if column.flags[text.lower()] else "no"
-        if field.names_system and not self.landscape.system_names.find(text) and re.search("[,;\n]", text):
-            return self._refuse(column, "It takes one system.")
+        is_new_system = field.names_system and not self.landscape.system_names.find(text)
+        if is_new_system and (re.search("[,;\n]", text) or not derive_slug(text)):
+            return self._refuse(column, "It takes the name of one system.")
         self.texts[column] = text
         return None
 
@@ -104,7 +105,7 @@ class RowWriter:
         return []
 
     def _find_slug(self, name: str) -> str:
-        return self.landscape.system_names.find(name) or derive_slug(name) or name
+        return self.landscape.system_names.find(name) or derive_slug(name)
 
     def _may_take(self, live_columns: list[AssignedColumn], other_words: list[str], writing: Writing) -> bool:
         """Any other words of the row may limit its settings, so a person decides (ADR 57)."""

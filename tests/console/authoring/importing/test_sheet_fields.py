@@ -175,3 +175,33 @@ def test_a_workbooks_percentage_is_read_as_it_is_shown(client, ann):
     url = client.post("/landscape/import/", {"file": SimpleUploadedFile("a.xlsx", file.getvalue())})["Location"]
     client.post(url, assign(client.get(url), {"Uptime": "field:sla.availability_percent"}))
     assert load_draft("a-to-b").record.sla.availability_percent == "99.95"
+
+
+AWKWARD_CELLS = (
+    *("0", "-1", "9" * 40, "1,500", "5 min", "6m", "99.9%", "P1D", "25:61", "61 2 * * *", "1-3", "5 in a row"),
+    *("yes", "N", "O", "unlimited", "1 business day", "not published", "https://[", "a\nb", "<b>*", "“”", "!!!"),
+    *("Заказы", "🙂", "word " * 80),
+)
+
+
+@pytest.mark.long("sweeps")
+@pytest.mark.parametrize("protocol", ["REST", "file", "gRPC", "WebSocket", "Kafka"])
+def test_any_cell_is_shown_as_read_or_kept_as_a_note(client, ann, catalog, protocol):
+    addresses = [*(address for address, _ in list_simple_fields()), "contracts.0.base_urls.staging"]
+    headings = [f"Extra {number}" for number in range(len(addresses))]
+    text = io.StringIO()
+    rows = [(f"A{number}", "B", protocol, *[cell] * len(headings)) for number, cell in enumerate(AWKWARD_CELLS)]
+    csv.writer(text).writerows([("Consumer", "Provider", "Protocol", *headings), *rows])
+    meanings = {heading: f"field:{address}" for heading, address in zip(headings, addresses, strict=True)}
+    url = upload(client, ann, text.getvalue())
+    answers = assign(client.get(url), meanings)
+    answers |= tick_rows(client.post(url, answers | {"refresh": "1"}))
+    preview = client.post(url, answers | {"refresh": "1"})
+    assert preview.status_code == 200, preview.context["refused"].message
+    plan = preview.context["plan"]
+    for integration in plan.landscape.integrations.values():
+        unread = [cell for cell in plan.landscape.unread_cells if cell.integration == integration.name]
+        assert len(integration.values) + len(unread) == len(headings)
+        assert all(f"- {cell.heading}: " in integration.document["notes"][0]["text"] for cell in unread)
+    saved = client.post(url, answers)
+    assert saved.status_code == 302, saved.context["refused"].message
