@@ -103,7 +103,13 @@ def paste_cells(work: Workspace) -> None:
     if start is None:
         raise Conflict(work.describe_deletion(work.edit.place), "Nothing was pasted.")
     table = pasting.read_clipboard(start, work.edit.text, work.edit.answers)
-    if layout_pasting.is_layout(start, table):
+    is_layout = layout_pasting.is_layout(start, table)
+    may_move_rows = start.items.spec.meaning.is_ordered and (
+        is_layout or bool(table.heading_number) or len(table.roles) > 1
+    )
+    if may_move_rows and not layout_pasting.has_positions(table):
+        work.require_seen_order(start.items)
+    if is_layout:
         if start.items.children:
             work.require_seen(start.items)
         work.outcome.remarks += layout_pasting.paste_layout(start, table)
@@ -112,7 +118,7 @@ def paste_cells(work: Workspace) -> None:
     rows, remarks = pasting.paste(start, table, work.names)
     if any(row.identity in earlier_identities for row in rows):
         work.require_seen(start.items)
-    if any(row.identity in earlier_identities for row in rows[1:]):
+    if not may_move_rows and any(row.identity in earlier_identities for row in rows[1:]):
         work.require_seen_order(start.items)
     work.outcome.remarks += remarks
     cells = []

@@ -34,8 +34,8 @@ def _recognize_without_positions(headings: Row, rows_below: Sequence[Row]) -> li
     """In other formats than fixed width, a position only numbers the columns, and a size is a maximum."""
     roles = []
     for heading, role in zip(headings, LAYOUT.recognize(headings, rows_below), strict=True):
-        is_own_label = role in ("start", "length") and normalize_label(heading) == role
-        roles.append(role if is_own_label or role not in POSITIONS else "")
+        is_kept = role == "length" or role == normalize_label(heading) == "start"
+        roles.append(role if is_kept or role not in POSITIONS else "")
     return roles
 
 

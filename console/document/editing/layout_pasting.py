@@ -1,17 +1,21 @@
-"""Pastes a layout into the columns of a file. Each record type replaces the fields in the positions that it covers."""
+"""Pastes a layout into the columns of a file.
+
+With positions, each record type replaces the fields in those that it covers. Without, the fields go by their names.
+"""
 
 from collections import defaultdict
+from collections.abc import Sequence
 from itertools import chain
 from typing import Any
 
-from console.document.editing.pasting import MAX_REPORTED, Start, describe_lacking, is_over_cells, list_some
+from console.document.editing.pasting import MAX_REPORTED, Start, arrange_rows, is_over_cells, list_some
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import InvalidRecord
 from registry.document.inputs import typed_values
 from registry.document.nodes import Node
 from registry.formats.pasted import UnreadableText
 from registry.formats.pasted.layout_headings import LAYOUT, POSITIONS
-from registry.formats.pasted.layouts import parse_layout
+from registry.formats.pasted.layouts import PastedLayout, parse_columns, parse_layout
 from registry.formats.pasted.tables import Table
 
 Plain = dict[str, Any]
@@ -19,19 +23,66 @@ ONE_EARLY = "The first field starts in the last position of another. Check wheth
 
 
 def is_layout(start: Start, table: Table) -> bool:
-    return table.target is LAYOUT and not POSITIONS.isdisjoint(table.roles) and not is_over_cells(start, table)
+    if start.items.spec.name != "columns" or is_over_cells(start, table):
+        return False
+    # Names alone replace the cells that they are pasted over.
+    return bool(table.heading_number) or len(table.roles) > 1 or not start.is_in_filled_row
+
+
+def has_positions(table: Table) -> bool:
+    return table.target is LAYOUT and not POSITIONS.isdisjoint(table.roles)
 
 
 def paste_layout(start: Start, table: Table) -> list[str]:
     """Return remarks for the author. Fields without a record type get that of the row that they are pasted into."""
-    items, layout = start.items, parse_layout(table)
+    own_type = start.items.children[start.row]["record_type"].stored if start.row < len(start.items.children) else None
+    place_fields = _place_by_positions if has_positions(table) else _place_by_names
+    layout, placing_remarks = place_fields(start.items, table, own_type)
+    remarks = [f"Pasted {format_count(len(layout.fields), 'field')}.", *layout.remarks[:MAX_REPORTED]]
+    if len(layout.remarks) > MAX_REPORTED:
+        remarks.append(f"And {len(layout.remarks) - MAX_REPORTED:,} more, so check the other rows too.")
+    remarks += placing_remarks
+    if layout.skipped_rows:
+        remarks.append(f"Not pasted, because they are not fields: {list_some(layout.skipped_rows)}.")
+    return remarks + table.losses
+
+
+def _place_by_names(items: Node, table: Table, own_type: str | None) -> tuple[PastedLayout, list[str]]:
+    layout = parse_columns(table)
+    if not layout.fields:
+        raise UnreadableText("No row below its headings has a value.")
+    layout.skipped_rows[:0] = table.lines_above
+    _require_room(items, len(layout.fields))
+    rows_by_name = defaultdict(list)
+    for row in sorted(items, key=lambda row: row["record_type"].stored != own_type):
+        rows_by_name[row["name"].stored].append(row)
+    pasted_rows = []
+    for plain in layout.fields:
+        record_type = plain.pop("record_type", None)
+        namesakes = rows_by_name[plain["name"]]
+        candidates = [row for row in namesakes if not record_type or row["record_type"].stored == record_type]
+        candidates += [row for row in namesakes if not row["record_type"].stored]
+        row = candidates[0] if candidates else items.build_row()
+        if candidates:
+            namesakes.remove(row)
+        if record_type or not candidates:
+            plain["record_type"] = record_type or own_type
+        _fill(row, plain)
+        pasted_rows.append(row)
+    lacking_rows = [row for row in items if row not in pasted_rows]
+    _require_room(items, len(pasted_rows) + len(lacking_rows))
+    remarks = arrange_rows(items, pasted_rows)
+    return layout, remarks + _describe_lacking(lacking_rows if len(table.roles) > 1 else [])
+
+
+def _place_by_positions(items: Node, table: Table, own_type: str | None) -> tuple[PastedLayout, list[str]]:
+    layout = parse_layout(table)
     if not layout.fields:
         raise UnreadableText("No row below its headings has a start or a length.")
     _require_room(items, len(layout.fields))
     rows_by_type = defaultdict(list)
     for row in items:
         rows_by_type[row["record_type"].stored].append(row)
-    own_type = items.children[start.row]["record_type"].stored if start.row < len(items.children) else None
     fields_by_type = defaultdict(list)
     for plain in layout.fields:
         record_type = plain.get("record_type") or own_type
@@ -50,13 +101,10 @@ def paste_layout(start: Start, table: Table) -> list[str]:
     rows = list(chain.from_iterable(rows_by_type.values()))
     _require_room(items, len(rows))
     items.set_rows(rows)
-    remarks = [f"Pasted {format_count(len(layout.fields), 'field')}.", *layout.remarks[:MAX_REPORTED]]
-    if len(layout.remarks) > MAX_REPORTED:
-        remarks.append(f"And {len(layout.remarks) - MAX_REPORTED:,} more, so check the other rows too.")
     is_new_version = any(row.identity in old_rows for row in pasted_rows)
     lacking_rows = [row for row in rows if row not in pasted_rows]
     lacking_types = [name for name in rows_by_type if name not in fields_by_type]
-    remarks += describe_lacking([row for row in lacking_rows if row["record_type"].stored in fields_by_type])
+    remarks = _describe_lacking([row for row in lacking_rows if row["record_type"].stored in fields_by_type])
     if is_new_version and lacking_types:
         remarks.append(
             f"Record types that stay as they were: {list_some([name or 'unnamed' for name in lacking_types])}."
@@ -65,9 +113,21 @@ def paste_layout(start: Start, table: Table) -> list[str]:
         old_rows.pop(row.identity, None)
     if replaced_names := [row["name"].stored for row in old_rows.values() if row["name"].stored]:
         remarks.append(f"Removed, because other fields now have their positions: {list_some(replaced_names)}.")
-    if layout.skipped_rows:
-        remarks.append(f"Not pasted, because they are not fields: {list_some(layout.skipped_rows)}.")
-    return remarks + table.losses
+    return layout, remarks
+
+
+def _describe_lacking(fields: Sequence[Node]) -> list[str]:
+    """A paste may be a part of the layout or its new version, so only the author can delete what it lacks."""
+    names = [row.stored.item_key for row in fields if row.stored.item_key]
+    return [f"Kept, although the paste lacks them: {list_some(names)}."] if names else []
+
+
+def _fill(row: Node, plain: Plain) -> None:
+    try:
+        for name, cell in plain.items():
+            typed_values.fill(row[name], cell)
+    except InvalidRecord as error:
+        raise UnreadableText(f"{plain['name'][:80]}: {typed_values.describe_error(error)}") from None
 
 
 def _require_room(items: Node, row_count: int) -> None:
@@ -119,11 +179,7 @@ def _merge(items: Node, rows: list[Node], fields: list[Plain]) -> tuple[list[Nod
     for plain in fields:
         namesakes = rows_by_name[plain["name"]]
         row = namesakes.pop(0) if namesakes else items.build_row()
-        try:
-            for name, cell in plain.items():
-                typed_values.fill(row[name], cell)
-        except InvalidRecord as error:
-            raise UnreadableText(f"{plain['name'][:80]}: {typed_values.describe_error(error)}") from None
+        _fill(row, plain)
         written_rows.append(row)
     for row in chain.from_iterable(rows_by_name.values()):
         has_content = any(cell.is_stated for cell in row if cell.spec.name != "record_type")

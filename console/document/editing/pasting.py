@@ -2,6 +2,7 @@
 
 import itertools
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -12,12 +13,14 @@ from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
 from registry.design.record import labels
 from registry.design.record.error_rows import ErrorRow
+from registry.design.row_order import does_order_matter
 from registry.document import table_layouts
+from registry.document.fields.text import format_for_control
 from registry.document.inputs import typed_values
 from registry.document.nodes import NEW_ROW, Node
 from registry.document.pickers import Names
 from registry.formats.importers.documents.phrases import find_choice
-from registry.formats.pasted import UnreadableText
+from registry.formats.pasted import UnreadableText, flags
 from registry.formats.pasted.layout_headings import LAYOUT
 from registry.formats.pasted.layouts import join_description
 from registry.formats.pasted.tables import SKIP, Table, read_table
@@ -26,7 +29,6 @@ from registry.services.catalog_names import MODELS
 _ADDED_WORDS = {"escalate": "escalate", "retry_with_backoff": "back"}
 """What an action says beyond a plain "Retry" or "Do not retry"."""
 MAX_REPORTED = 10
-_FLAGS = dict.fromkeys(("yes", "y", "true", "1", "x", "✓"), "yes") | dict.fromkeys(("no", "n", "false", "0"), "no")
 _YES_OR_NO = re.compile(r"(?P<yes>yes)\b|no\b", re.IGNORECASE)
 _SHORT_CHOICES = {
     "retry": "retry_with_backoff",
@@ -122,10 +124,25 @@ def _read_rows(spec: Spec, table: Table) -> PastedRows:
         headings.append("description")
         rows = [[*row, join_description(table.headings, table.roles, row)] for row in rows]
     header = parse_header(spec, headings)
+    for index, (column, known_column) in enumerate(zip(header.columns, known_columns, strict=False)):
+        if column.spec and column.spec.kind == "yesno":
+            rows = _spell_flags(rows, index, known_column, column.role)
     if not table.heading_number:
         return PastedRows(header.columns, rows, has_headings=False)
     split_rows = itertools.chain.from_iterable(map(header.split_row, filter(any, rows)))
     return PastedRows(header.columns, list(split_rows), has_headings=True)
+
+
+def _spell_flags(rows: list[list[str]], index: int, known_column: Column, role: str) -> list[list[str]]:
+    """Write yes or no for each cell of this column whose meaning is certain."""
+    meanings = flags.find_flags(
+        known_column.label,
+        (row[index] for row in rows),
+        is_known_heading=known_column.role == role,
+        is_requirement=role == "required",
+    )
+    words = {text: "yes" if is_yes else "no" for text, is_yes in meanings.items()}
+    return [[*row[:index], words.get(row[index].lower(), row[index]), *row[index + 1 :]] for row in rows]
 
 
 def paste(start: Start, pasted: Table, names: Names) -> tuple[list[Node], list[str]]:
@@ -140,41 +157,55 @@ def paste(start: Start, pasted: Table, names: Names) -> tuple[list[Node], list[s
             f"Nothing was pasted: {len(table.rows):,} rows exceed the limit of {items.spec.max_items} per list."
         ]
     replaced_count = sum(index < len(items.children) for index in row_indexes)
-    remarks: list[str] = []
-    for index, cells in zip(row_indexes, table.rows, strict=True):
-        if index == len(items.children):
-            items.children.append(items.build_row())
+    rows = [items.children[index] if index < len(items.children) else items.build_row() for index in row_indexes]
+    remarks = arrange_rows(items, rows)
+    for row, cells in zip(rows, table.rows, strict=True):
         if any(cells):
-            remarks += _write_row(items.children[index], table.columns, cells, names)
+            remarks += _write_row(row, table.columns, cells, names)
     summary = f"Pasted {format_count(len(table.rows), 'row')}"
     summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
-    rows = [items.children[index] for index in row_indexes]
     if len(remarks) > MAX_REPORTED:
         remarks[MAX_REPORTED:] = [f"And {len(remarks) - MAX_REPORTED:,} more, so check the other rows too."]
     if pasted.lines_above:
         remarks.append(f"Not pasted, because they are above the header row: {list_some(pasted.lines_above)}.")
-    if items.spec.name == "columns" and "name" in pasted.roles and len(pasted.roles) > 1:
-        remarks += describe_lacking([row for row in items if row not in rows])
     return rows, [summary, *remarks, *pasted.losses]
 
 
-def describe_lacking(fields: Sequence[Node]) -> list[str]:
-    """A paste may be a part of the layout or its new version, so only the author can delete what it lacks."""
-    names = [row.stored.item_key for row in fields if row.stored.item_key]
-    return [f"Kept, although the paste lacks them: {list_some(names)}."] if names else []
+def arrange_rows(items: Node, pasted_rows: Sequence[Node]) -> list[str]:
+    """Add the new ones of the pasted rows to the list. Return a remark if others have moved.
+
+    If order matters, the pasted rows take their own places in the pasted order, and a new row follows the one above it.
+    A row that the paste doesn't name keeps its place.
+    """
+    old_rows = set(items.children)
+    known_rows = [row for row in pasted_rows if row in old_rows]
+    if not known_rows or not does_order_matter(items.spec, [row.stored for row in items]):
+        items.set_rows([*items, *(row for row in pasted_rows if row not in old_rows)])
+        return []
+    runs: list[list[Node]] = [[]]
+    for row in pasted_rows:
+        if row in old_rows and row is not known_rows[0]:
+            runs.append([])
+        runs[-1].append(row)
+    places = [row for row in items if row in known_rows]
+    runs_by_place = dict(zip(places, runs, strict=True))
+    items.set_rows(list(itertools.chain.from_iterable(runs_by_place.get(row, [row]) for row in items)))
+    return [] if places == known_rows else ["The rows now have the pasted order."]
 
 
 def _choose_rows(start: Start, table: PastedRows) -> list[int]:
     """Return the index in the list for each pasted row.
 
     Without a header row, these are consecutive. With one, each pasted row replaces the row with the same name. Rows
-    with a new name or without a name are added, so that they never overwrite others.
+    with a new name or without a name are added, so that they never overwrite others. In a list whose order matters,
+    whole rows always go by their names, so that a moved row keeps its comments.
     """
     items, key = start.items, start.items.spec.inner.KEY
-    if not table.has_headings or key is None:
-        return list(range(start.row, start.row + len(table.rows)))
     columns = table.columns
     key_index = next((index for index, column in enumerate(columns) if column.spec and column.spec.name == key), None)
+    has_ordered_names = items.spec.meaning.is_ordered and key_index is not None and len(columns) > 1
+    if key is None or not (table.has_headings or has_ordered_names):
+        return list(range(start.row, start.row + len(table.rows)))
     unnamed = [index for index, row in enumerate(items) if index >= start.row and not row[key].is_stated]
     if key_index is None:
         unnamed = [index for index in unnamed if not items.children[index].is_stated]
@@ -183,8 +214,10 @@ def _choose_rows(start: Start, table: PastedRows) -> list[int]:
     names = [row[key].stored for row in items]
     if items.spec.inner is ErrorRow:
         names, pasted_names = _add_error_codes(items, table, pasted_names)
-    indexes_by_name = {name: index for index, name in enumerate(names)}
-    return [indexes_by_name.pop(name) if name in indexes_by_name else next(free_indexes) for name in pasted_names]
+    indexes_by_name = defaultdict(list)
+    for index, name in enumerate(names):
+        indexes_by_name[name].append(index)
+    return [indexes_by_name[name].pop(0) if indexes_by_name[name] else next(free_indexes) for name in pasted_names]
 
 
 def _add_error_codes(errors: Node, table: PastedRows, statuses: list[str]) -> tuple[list[str], list[str]]:
@@ -257,7 +290,7 @@ def to_control_text(spec: Spec, cell: str) -> str | None:
         choice = find_choice(choices, cell) or _SHORT_CHOICES.get(re.sub("[,.'’]", "", normalize_label(cell)))
         return choice if choice in choices else None
     if spec.kind == "yesno":
-        return _FLAGS.get(cell.casefold())
+        return format_for_control(spec, flags.WORDS.get(cell.casefold())) or None
     if spec.is_list:
         return re.sub(r"\s*\n\s*", ", ", cell)
     return cell if spec.kind == "prose" else " ".join(cell.split("\n"))

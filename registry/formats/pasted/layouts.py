@@ -1,4 +1,4 @@
-"""Reads the layout of a fixed-width file from the rows of a spreadsheet."""
+"""Reads the layout of a file from the rows of a spreadsheet."""
 
 import re
 import unicodedata
@@ -14,7 +14,8 @@ from registry.design.record.base import MAX_LINE_LENGTH
 
 from . import UnreadableText
 from .cells import Row, count_filled
-from .layout_headings import POSITIONS, recognize
+from .flags import find_flags
+from .layout_headings import LABELS, POSITIONS, recognize
 from .tables import SHOWN_ROWS, SKIP, Table
 
 MAX_UNCLEAR_ROWS = 50
@@ -32,10 +33,6 @@ _RANGE_SEPARATOR = re.compile(r"[-‐–—−]|\.\.+|to|thru|through", re.IGNOR
 _RECORD_TITLE = re.compile(r"\b(header|details?|trailer|footer|control|addend\w+|record(?! layout))\b", re.IGNORECASE)
 _PLAIN_TITLE = re.compile(r"(?:\w+ )?(?:header|details?|trailer|footer|control|addend\w+)(?: record)?:?", re.IGNORECASE)
 _TOTAL = re.compile(r"(total|sum|(total )?(record )?length):?", re.IGNORECASE)
-_FLAGS = {
-    **dict.fromkeys(("yes", "y", "true", "1", "x", "✓", "m", "mandatory", "r", "required"), True),
-    **dict.fromkeys(("no", "n", "false", "0", "o", "optional"), False),
-}
 
 
 @dataclass(slots=True)
@@ -65,8 +62,7 @@ def parse_layout(table: Table) -> PastedLayout:
 
     Raises UnclearTable, also for a cell that can't be read: its column may hold something else than it seemed to.
     """
-    if "name" not in table.roles or {row[table.roles.index("name")] for row in table.body} == {""}:
-        raise table.ask("Choose the column with the names of the fields.")
+    _require_names(table)
     if {"start", "offset"} <= set(table.roles) or {"end", "next_start"} <= set(table.roles):
         raise table.ask("Choose only one start and one end.")
     reader = _Reader(table)
@@ -81,6 +77,21 @@ def parse_layout(table: Table) -> PastedLayout:
     if not all(choice.chosen for choice in table.row_choices):
         raise table.ask("Some rows may not be fields. Choose what they are.")
     return layout
+
+
+def parse_columns(table: Table) -> PastedLayout:
+    """Read the fields of a file whose positions don't count, such as CSV. A length is then a maximum."""
+    _require_names(table)
+    reader = _Reader(table)
+    for row in table.body:
+        if any(row) and row != table.headings:
+            reader.read_column([" ".join(cell.split()) for cell in row])
+    return reader.layout
+
+
+def _require_names(table: Table) -> None:
+    if "name" not in table.roles or {row[table.roles.index("name")] for row in table.body} == {""}:
+        raise table.ask("Choose the column with the names of the fields.")
 
 
 def join_description(headings: Row, roles: Sequence[str], row: Row) -> str:
@@ -101,6 +112,26 @@ class _Reader:
         self.body_start = table.heading_number or 0
         self.has_ranges = False
         self.sheet_sums: Counter[str] = Counter()
+        self.flags: dict[tuple[int, str], dict[str, bool]] = {}
+
+    def read_column(self, row: Row) -> None:
+        cells = dict(zip(self.roles, row, strict=True))
+        if not cells["name"]:
+            self.layout.skipped_rows.append(" ".join(filter(None, row)))
+            return
+        plain = self._read_texts(row, cells)
+        unread_cells = []
+        for role in POSITIONS.intersection(cells):
+            plain[role] = _read_numbers({role: cells[role]}).get(role) or None
+            if cells[role] and not plain[role]:
+                unread_cells.append(f"{self.headings[self.roles.index(role)] or LABELS[role]}: {cells[role]}")
+        if unread_cells:
+            # They come first, where no cut reaches them.
+            plain["description"] = "; ".join(filter(None, (*sorted(unread_cells), plain.get("description"))))
+        if plain.get("record_type") == "" and self.layout.fields:
+            plain["record_type"] = self.layout.fields[-1]["record_type"]
+        self._cut_description(plain)
+        self.layout.fields.append(plain)
 
     def read_row(self, index: int, row: Row) -> None:
         cells = dict(zip(self.roles, row, strict=True))
@@ -119,6 +150,10 @@ class _Reader:
             self.layout.skipped_rows.append(" ".join(texts))
         else:
             plain = self._read_texts(row, cells) | self._read_positions(cells)
+            if plain.get("filler") is None and UNUSED_NAME.fullmatch(cells["name"]):
+                plain["filler"] = True
+                self.layout.remarks.append(f"{cells['name']} is marked as a filler, which readers ignore.")
+            self._cut_description(plain)
             self._add(plain)
             for sums in (self.sheet_sums, self.sections[-1].sums):
                 sums.update(_read_numbers(positions) | {"length": plain["length"] or 0})
@@ -238,21 +273,32 @@ class _Reader:
         plain: dict[str, Any] = {role: cells[role] for role in ("record_type", "name", "type") if role in cells}
         roles = list(self.roles)
         for role in cells.keys() & {"required", "filler"}:
-            plain[role] = _FLAGS.get(cells[role].lower())
+            plain[role] = self._find_flags(role).get(cells[role].lower())
             if plain[role] is None:
                 roles[roles.index(role)] = "remark"
-        if plain.get("filler") is None and UNUSED_NAME.fullmatch(cells["name"]):
-            plain["filler"] = True
-            self.layout.remarks.append(f"{cells['name']} is marked as a filler, which readers ignore.")
         description = join_description(self.headings, roles, row)
-        if len(description) > MAX_LINE_LENGTH:
-            description = description[: MAX_LINE_LENGTH - 1] + "…"
-            self.layout.remarks.append(
-                f"The description of {cells['name'][:80]} was cut at {MAX_LINE_LENGTH} characters."
-            )
         if description or "description" in cells:
             plain["description"] = description
         return plain
+
+    def _find_flags(self, role: str) -> dict[str, bool]:
+        index = self.roles.index(role)
+        heading = self.headings[index]
+        if (index, heading) not in self.flags:
+            self.flags[index, heading] = find_flags(
+                heading,
+                (row[index] for row in self.table.body),
+                is_known_heading=recognize([heading], ()) == [role],
+                is_requirement=role == "required",
+            )
+        return self.flags[index, heading]
+
+    def _cut_description(self, plain: dict[str, Any]) -> None:
+        if len(plain.get("description", "")) > MAX_LINE_LENGTH:
+            plain["description"] = plain["description"][: MAX_LINE_LENGTH - 1] + "…"
+            self.layout.remarks.append(
+                f"The description of {plain['name'][:80]} was cut at {MAX_LINE_LENGTH} characters."
+            )
 
     def _add(self, plain: dict[str, Any]) -> None:
         """Add a field to its record type.
