@@ -79,7 +79,9 @@ def read_entry_answers(entries: Iterable[ChangeSetEntry], posted: Mapping[str, A
 
 
 def build_context(entries: Iterable[ChangeSetEntry], posted: Mapping[str, Any]) -> dict[str, Any]:
-    blanks, subjects, slugs = {}, set(), set()
+    blanks = {}
+    subjects: set[str] = set()
+    slugs: set[str] = set()
     for entry in entries:
         blanks[entry.pk] = build_blanks(entry.preview.get("blanks", ()), entry.pk, posted)
         if systems := entry.preview.get("sideless"):

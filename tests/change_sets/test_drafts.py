@@ -168,6 +168,7 @@ def test_refusals(ann, zoe, monkeypatch):
     assert send_preview(ann, password="wrong").status_code == 403
     ann.groups.clear()
     assert send_preview(ann).status_code == 403
+    assert "Only architects" in read_row(send_preview(ann, "check/"), "one").text
     assert not Review.objects.exists()
     ann.groups.add(landscape.get_group("lead-architects"))
     monkeypatch.setattr(starting, "MAX_RECORDS", 1)

@@ -14,6 +14,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 
 from console.authoring.importing import imports
 from console.change_sets import blanks
+from console.change_sets.blanks import Blank, TeamBlank
 from console.current_user import get_user
 from console.forms.uploads import read_files
 from console.lists.listings import clean_param, format_keys
@@ -43,7 +44,7 @@ class Row:
     created: Integration | None
     texts: dict[str, str] = field(default_factory=dict)
     """The name and the two systems."""
-    blanks: list["blanks.Blank"] = field(default_factory=list)
+    blanks: list[Blank] = field(default_factory=list)
     is_ticked: bool = True
     problems: list[str] = field(default_factory=list)
 
@@ -180,17 +181,20 @@ def _create_drafts(request: PageRequest, batch: Batch, rows: list[Row]) -> None:
                 row.problems.append(f"The {subject} {problem.message}. {problem.fix}")
 
 
-def _list_teamless(rows: list[Row], typed: Mapping[str, str], by: Person) -> list[blanks.TeamBlank]:
+def _list_teamless(rows: list[Row], typed: Mapping[str, str], by: Person) -> list[TeamBlank]:
     """Return the systems that need a team. One that a document states is filled in, if this person can choose it."""
-    names, stated_teams = {}, {}
+    names: dict[str, str] = {}
+    stated_teams: dict[str, str] = {}
     for row in rows:
-        if row.outline and row.is_open:
-            names |= {derive_slug(row.texts[role]): row.texts[role] for role in ROLES}
-            further_parties = [
-                party for party in row.outline.parties if party.system != row.outline.find_system(party.role)
-            ]
-            names |= {derive_slug(party.system): party.system for party in further_parties}
-            stated_teams |= {derive_slug(party.system): party.team for party in row.outline.parties if party.team}
+        if row.outline is None or not row.is_open:
+            continue
+        names |= {derive_slug(row.texts[role]): row.texts[role] for role in ROLES}
+        editable_names = [row.outline.find_system(role) for role in ROLES]
+        for party in row.outline.parties:
+            if party.system not in editable_names:
+                names[derive_slug(party.system)] = party.system
+            if party.team:
+                stated_teams[derive_slug(party.system)] = party.team
     names.pop("", None)
     systems = System.objects.filter(Q(slug__in=names) | Q(name__in=names.values()))
     known_slugs = set()
@@ -207,7 +211,7 @@ def _list_teamless(rows: list[Row], typed: Mapping[str, str], by: Person) -> lis
         stated = stated_teams.get(slug, "")
         offered = team_names.get(derive_slug(stated), stated if may_add_teams else "")
         is_external = None if slug in known_slugs else f"external-{slug}" in typed
-        team_blanks.append(blanks.TeamBlank(slug, name, typed.get(f"team-of-{slug}", offered), is_external))
+        team_blanks.append(TeamBlank(slug, name, typed.get(f"team-of-{slug}", offered), is_external))
     return team_blanks
 
 

@@ -6,9 +6,11 @@ import pytest
 from bs4 import BeautifulSoup
 from django.core.files.uploadedfile import SimpleUploadedFile
 
+from registry.design.writing.essentials import Essentials
 from registry.formats.importers.reading import archives
 from registry.models import Integration, Review, SignOff, System, Team, Upload
-from registry.services.authoring import document_batches, integrations
+from registry.services.authoring import document_batches, document_drafts, integrations
+from registry.support.errors import NotAllowed
 from tests.console.authoring.importing.wiki_pages import answer_systems, write_page
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
@@ -201,6 +203,25 @@ def test_only_the_uploader_sees_the_table_and_only_administrators_add_teams(ann,
     assert press(sign_in(zoe), page).status_code == 404
     assert "ask an administrator" in read_rows(press(browser, page, team="Newcomers"))["page-000.md"]
     assert not (Team.objects.filter(slug="newcomers").exists() or System.objects.filter(slug="web-shop").exists())
+
+
+def test_the_services_check_the_rights_themselves(ann, zoe):
+    files = [write_page(0), write_page(3)]
+    with pytest.raises(NotAllowed):
+        document_batches.store(files, by=zoe)
+    batch = document_batches.Batch(document_batches.store(files, by=ann))
+    systems = {"consumer": "order-service", "provider": "payment-service"}
+    row = document_drafts.Row(path="page-000.md", name="One", systems=systems, answers=Essentials())
+    with pytest.raises(NotAllowed):
+        document_drafts.create(batch, row, document_drafts.Owners(), by=zoe)
+
+
+def test_a_further_party_keeps_the_team_that_the_document_states(ann):
+    name, content = write_page(0)
+    content = content.replace(b"| Provider (server)", b"| Broker | ESB | Platform | |\n| Provider (server)")
+    browser = sign_in(ann)
+    press(browser, upload(browser, (name, content), write_page(2)), team="Checkout")
+    assert System.objects.get(slug="esb").team.slug == "platform"
 
 
 def test_a_table_that_was_read_needs_no_query_for_each_row(ann):

@@ -79,13 +79,13 @@ It retries a few times, we think. Signed off by the architecture board in March.
 """
 
 
-def get_sides(number):
+def get_sides(number: int) -> tuple[int, int]:
     """Return the positions of the consumer and the provider."""
     consumer = number % len(SYSTEMS)
     return consumer, (consumer + 1 + number // len(SYSTEMS) % (len(SYSTEMS) - 1)) % len(SYSTEMS)
 
 
-def write_page(number):
+def write_page(number: int) -> tuple[str, bytes]:
     consumer, provider = get_sides(number)
     text = (TEMPLATE, FACT_SHEET, PROSE)[number % 3].format(
         name=f"Interface {number:03}",
