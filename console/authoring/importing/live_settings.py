@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from console.authoring.importing.import_preview import Preview
 from console.authoring.importing.setting_texts import describe_setting
+from registry.design.record.operation_policies import guards_unlisted_write
 from registry.document.blocks.listing import build_tree
 from registry.formats.importers.base import SettingBlock
 
@@ -78,6 +79,10 @@ def _group_by_block(preview: Preview) -> Iterator[Group]:
     for block in build_tree(preview.imported).walk_blocks():
         # There may be hundreds of these, with one value each.
         outer = block.parent if block.parent and block.pattern == "contracts.*.policy.operations.*" else block
+        if outer is not block and block.contract and guards_unlisted_write(block.contract.stored, block.stored):
+            row = Row(f"{block.stored.path}: unlisted writes are never retried", "")
+            groups.setdefault(outer.address, Group(title=outer.block_path)).rows.append(row)
+            continue
         for node in () if block.block.folds_in_long_list else block.walk_block():
             is_asked = bool(preview.urls) and node.spec.name == "url"
             if node.is_value and node.stored not in (None, ()) and _SERVED.fullmatch(node.pattern) and not is_asked:

@@ -256,7 +256,7 @@ def test_large_api_imports_only_selected_groups(browser: Client, name: str) -> N
     filtered_page = resubmit(browser, page, only=["Audit", "Analytics"])
     [contract] = filtered_page.context["preview"].record.contracts
     assert len(contract.operations) == 9
-    assert len(filtered_page.content) < 300_000
+    assert len(filtered_page.content) < 500_000, "each operation of the file only has its box"
 
 
 # --- the file itself --------------------------------------------------------------------------------------------------

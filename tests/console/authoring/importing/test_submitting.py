@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from registry.design.record import documents
+from registry.design.record import addresses, documents
 from registry.models import Description, Integration, Review
 from registry.services.authoring import descriptions, revisions, verdicts
 from registry.services.review import submitting
@@ -43,8 +43,14 @@ def import_draft(person, content, name, **answers):
 
 @pytest.mark.parametrize("name", [name for name in EXPECTED if name != LARGE_API])
 def test_a_description_only_needs_the_actions_of_its_errors(catalog, ann, name):
-    draft = import_draft(ann, sample(name), name, topic="slots", envelope="none")
+    only = ["Audit"] if "flagsmith" in name else []
+    draft = import_draft(ann, sample(name), name, topic="slots", envelope="none", only=only)
     for contract in draft.record.contracts:
+        if contract.protocol is None:
+            # The file sends its messages over HTTP.
+            assert contract.definition.frames[0].name in sign_in(ann).get("/integrations/slots/design/").text
+            chosen = addresses.replace(draft.record, "contracts.0.protocol", "websocket")
+            revisions.save(draft, documents.dump(chosen), by=ann, if_match=draft.etag)
         if contract.errors:
             pointer, client = f"contracts[{contract.name}].errors", sign_in(ann)
             assert (

@@ -7,7 +7,7 @@ import pytest
 from server.places import PROJECT
 from tests.api.conftest import client_for  # noqa: F401
 from tests.console.browsing import sign_in
-from tests.registry.formats.importers.corpus import LARGE_API, SAMPLES_DIR, sample
+from tests.registry.formats.importers.corpus import SAMPLES_DIR, sample
 from tests.registry.formats.importers.public_files import EXPECTED
 
 from .imported import get_current_draft
@@ -66,7 +66,9 @@ WRITTEN = {
     },
 }
 SAMPLES = {path.name for path in SAMPLES_DIR.iterdir()} | set(EXPECTED)
-NAMES = [*WRITTEN, *sorted(SAMPLES - {"filled.md", LARGE_API})]
+SELECTIONS = {"large.openapi.json": "Audit", "openapi3-flagsmith-800kB.yaml": "Audit"}
+"""What is chosen of the files that don't fit into a record."""
+NAMES = [*WRITTEN, *sorted(SAMPLES - {"filled.md"})]
 ANSWERS = {"name": "Judged", "purpose": "Typed", "criticality": "low", "consumer": "till", "provider": "yard"}
 
 
@@ -85,16 +87,18 @@ def import_in_browser(person, name, **answers):
 @pytest.mark.parametrize("name", NAMES)
 def test_each_value_comes_from_the_file_or_an_answer(ann, catalog, client_for, name):  # noqa: F811
     file = read_file(name)
-    drafted = list(list_values(import_in_browser(ann, name)[1]))
+    only = SELECTIONS.get(name, "")
+    drafted = list(list_values(import_in_browser(ann, name, only=only or [])[1]))
     faults = [f"invented: {value}"[:300] for value in drafted if not is_explained(value, file, ANSWERS)]
-    url = f"/api/v1/import?filename={name}"
+    url = f"/api/v1/import?filename={name}&only={only}"
     answer = client_for(ann).post(url, file.encode(), content_type="application/octet-stream").json()
     # The API names systems, and a contract of frames, after the file's title.
     kept = {(value.pattern, value.content) for value in drafted}
     for value in list_values(answer["document"]):
         is_answered = SYSTEMS.fullmatch(value.pattern) or value.pattern.endswith((".purpose", "contracts.*.name"))
         if (value.pattern, value.content) not in kept and not is_answered:
-            if not value.pattern.startswith(tuple(API_GUESSES)):
+            is_choice = value.pattern.endswith((".protocol", "authentication.type"))
+            if (is_choice and is_explained(value, file, ANSWERS)) or not value.pattern.startswith(tuple(API_GUESSES)):
                 faults.append(f"lost: {value}"[:300])
     assert not faults, "\n".join(faults)
 

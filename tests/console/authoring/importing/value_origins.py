@@ -34,7 +34,7 @@ EVIDENCE = {
     ("protocol", "grpc"): r"\brpc\b",
     ("protocol", "graphql"): r"\btype \w",
     ("protocol", "amqp"): r"amqp",
-    ("protocol", "websocket"): r"\bwss?\b",
+    ("protocol", "websocket"): r"protocol\W+wss?\b|\bws\W?:(?!//)",
     ("envelope", "cloudevents"): r"specversion|cloudevents",
     ("kind", "topic"): r"channels",
     ("kind", "queue"): r"queue",
