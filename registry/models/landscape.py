@@ -108,7 +108,7 @@ def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreeme
     """Return the integrations that show which systems depend on this one, and on which systems it depends. Also return
     whether these are all.
 
-    Follows the dependent systems step by step, with two statements per step.
+    Follows the dependent systems step by step, with one statement per step.
     """
     limit = widen(MAX_NEAR)
     is_listed = filters.is_in_environment() & ~Q(revision__integration__state=Integration.State.RETIRED)
@@ -117,10 +117,10 @@ def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreeme
     visited, frontier = {system}, {system}
     is_cut = False
     for _ in range(MAX_WALK_LENGTH):
-        dependents = list(_select_dependents(frontier, is_listed)[: 2 * limit])
-        readers = _list_topic_readers(frontier, is_listed, 2 * limit)
-        is_cut = is_cut or 2 * limit in (len(dependents), len(readers))
-        dependents += readers
+        readers = _select_topic_readers(frontier, is_listed)[: 2 * limit]
+        rows_of_step = _select_dependents(frontier, is_listed)[: 2 * limit].union(readers)
+        dependents = sorted(rows_of_step, key=lambda row: row[::-1])
+        is_cut = is_cut or len(dependents) >= 2 * limit
         frontier = {dependent for dependent, _ in dependents} - visited
         visited |= frontier
         revisions |= dict.fromkeys(revision for _, revision in dependents)
@@ -150,15 +150,15 @@ def _select_dependents(systems: set[str], is_listed: Q) -> QuerySet[Any, tuple[s
     return rows.values_list("system", "revision").distinct().order_by("revision", "system")
 
 
-def _list_topic_readers(systems: set[str], is_listed: Q, limit: int) -> list[tuple[str, int]]:
-    """Return the readers of the topics that these systems write, also in records that name another writer."""
-    topics = IndexedTopic.objects.filter(is_listed).annotate(
+def _select_topic_readers(systems: set[str], is_listed: Q) -> QuerySet[Any, tuple[str, int]]:
+    """Select the readers of the topics that these systems write, also in records that name another writer."""
+    topics: QuerySet[Any] = IndexedTopic.objects.filter(is_listed).annotate(
         own=FilteredRelation("revision__indexed_systems", condition=Q(revision__indexed_systems__section="topics"))
     )
     topics = topics.filter(own__subject=F("name"))
     is_written = Exists(topics.filter(own__needed__in=systems, name=OuterRef("name"), broker=OuterRef("broker")))
     readers = topics.filter(is_written, own__system__gt="").values_list("own__system", "revision")
-    return list(readers.distinct().order_by("revision", "own__system")[:limit])
+    return readers.distinct().order_by("revision", "own__system")
 
 
 def list_catalog_systems(slugs: Iterable[str]) -> list[System]:
