@@ -12,7 +12,6 @@ from django_htmx.http import HttpResponseClientRefresh
 from console.current_user import get_user
 from console.integration import subject
 from console.live import settings_table
-from console.live.overrides import QUICK_EFFECTS
 from console.live.release_comparison import apply_override
 from console.requests import PageRequest
 from registry.access import permissions
@@ -71,7 +70,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "banner_query": "watch=banner",
         "may_release": may_release,
         "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
-        "quick_effects": QUICK_EFFECTS,
+        "quick_effects": effects.QUICK_EFFECTS,
         "may_end_override": selected and selected.override and permissions.may_end_override(by),
         "earlier": _find_earlier_release(release) if release and may_release else None,
         **_build_alert_context(integration, selected),

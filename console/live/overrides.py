@@ -43,11 +43,6 @@ from registry.services.live.plans.state import (
 from registry.services.monitoring import effects, reported_timeouts
 from registry.support.errors import DomainError, Invalid
 
-QUICK_EFFECTS = {
-    "stop_retries": "Failed calls will not be retried, except with new credentials.",
-    "open_breaker": "Every call will fail at once, without being sent.",
-}
-"""What the menus say of the two overrides that every outage offers."""
 MAX_WAIT_S = 3_600
 DURATIONS_MINUTES = (15, 30, 60, 120, 240, 480)
 FORCED_CHOICES = (

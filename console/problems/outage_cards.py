@@ -7,12 +7,12 @@ from datetime import timedelta
 from django.urls import reverse
 
 from console.forms.form_pages import Link
-from console.live.overrides import QUICK_EFFECTS
 from console.problems import outage_alerts
 from registry.access import permissions
 from registry.delivery.served_operations import list_served_operations
 from registry.models import Integration, Person
 from registry.services.monitoring import outage_words
+from registry.services.monitoring.effects import QUICK_EFFECTS
 from registry.services.monitoring.outages import Caller, Outage
 from registry.support.shortening import shorten
 

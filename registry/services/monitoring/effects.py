@@ -11,6 +11,11 @@ from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.telemetry.current import UNCOUNTED_ANSWERS, WINDOW_S
 from registry.telemetry.reported import Minute, find_failing_since, read_minutes
 
+QUICK_EFFECTS = {
+    "stop_retries": "Failed calls will not be retried, except with new credentials.",
+    "open_breaker": "Every call will fail at once, without being sent.",
+}
+"""What the menus say of the two overrides that every outage offers."""
 ACTIONS = (Release.Kind.OVERRIDDEN, Release.Kind.OVERRIDE_ENDED, Release.Kind.ROLLED_BACK)
 COMPARED_FOR = timedelta(hours=1)
 
