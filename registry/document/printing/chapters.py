@@ -8,11 +8,13 @@ from bs4 import BeautifulSoup
 from bs4.element import PageElement, Tag
 
 from registry.design.definitions.bodies import WITH_JSON, get_body
+from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.notes import Note
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 from registry.document.note_places import find_explained_block
+from registry.document.pickers import Names
 from registry.document.printing.texts import has_class, is_for_screen, read_runs, write_table
 from registry.document.reading.assembling import draw_document
 from registry.document.reading.diagrams import draw_svg
@@ -29,6 +31,7 @@ from registry.formats.exporters.printing.blocks import (
 from registry.formats.exporters.printing.bodies import BodyWriter
 from registry.formats.exporters.printing.notes import NoteWriter
 from registry.formats.exporters.printing.pictures import build_generated_diagram
+from registry.support.names import derive_slug
 
 LEVELS = {"h2": 1, "h3": 2, "h4": 3}
 BLOCK_TAGS = (*LEVELS, "h5", "section", "div", "details", "p", "dl", "table")
@@ -47,6 +50,18 @@ def write_chapters(
     bodies = BodyWriter(record, type_names)
     yield from _PageWriter(view, files, bodies).write_children(page, view.root)
     yield from bodies.write_appendix()
+
+
+def _write_signed_names(names: Names) -> list[Block]:
+    """The hash covers the slug of a system or team, but not its name. So a name that differs comes with its slug."""
+    pairs = []
+    for kind in ("systems", "teams"):
+        for slug, name in names.get_by_slug(kind).items():
+            if derive_slug(name) != slug:
+                pairs.append(f"{name} as “{slug}”")
+    if not pairs:
+        return []
+    return [build_paragraph(f"These are today's names. The signed record has {join_words(pairs)}.")]
 
 
 class _PageWriter:
@@ -117,6 +132,8 @@ class _PageWriter:
         blocks = list(self.write_children(element, node))
         if blocks and node.pattern in UNTITLED_BLOCKS:
             blocks.insert(0, build_heading(2, node.block_title))
+        if node.pattern == "parties":
+            blocks += _write_signed_names(self.view.names)
         if node in self.view.placed_notes.by_block:
             return _keep_with_next(blocks)
         if node.block.is_row:
