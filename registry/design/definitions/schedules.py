@@ -270,11 +270,21 @@ def _parse_cron(expression: str, zone: ZoneInfo, *, needs_both_days: bool = Fals
 
 
 def _describe_cron(expression: str) -> str:
+    minute, hour, days = expression.split(maxsplit=2)
+    expression = f"{_list_uneven_steps(minute, 60)} {_list_uneven_steps(hour, 24)} {days}"
     options = Options(use_24hour_time_format=True, verbose=True, locale_code="en_US")
     try:
         return str(get_description(expression, options))
     except (FormatError, ValueError, IndexError):
         return ""
+
+
+def _list_uneven_steps(field: str, length: int) -> str:
+    """A step starts anew with each hour or day, so */45 means the minutes 0 and 45, and not every 45 minutes."""
+    step = re.fullmatch(r"\*/([1-9]\d?)", field)
+    if step is None or length % int(step[1]) == 0:
+        return field
+    return ",".join(map(str, range(0, length, int(step[1]))))
 
 
 def _has_fixed_times(expression: str) -> bool:

@@ -185,3 +185,12 @@ def test_a_counter_that_would_be_taken_literally_gets_a_hint(pattern, example):
 @pytest.mark.parametrize("pattern", ["ANNUAL_YYYYMMDD.txt", "run-{nnn}.csv", "INN.csv"])
 def test_other_letters_are_no_counter(pattern):
     assert not find_findings("file-pattern-counter", file_pattern=pattern)
+
+
+@pytest.mark.parametrize(
+    ("text", "times"),
+    [("*/45 * * * *", ["0", "45"]), ("*/25 * * * *", ["0", "25", "50"]), ("0 */9 * * *", ["09", "18"])],
+)
+def test_an_uneven_step_is_described_by_its_times(text, times):
+    words = schedules.read(text).words
+    assert set(times) <= set(re.findall(r"\d+", words)) and not re.search(r"(?i)every \d", words)
