@@ -13,7 +13,7 @@ from django.db.models import QuerySet
 from registry.access import permissions
 from registry.design.diff import compare
 from registry.design.diff.affected_systems import find_affected_systems
-from registry.design.diff.wording import has_changed, name_binding_change, rewords_terms
+from registry.design.diff.wording import has_changed, name_binding_change, rewords_general_notes, rewords_terms
 from registry.design.record import DesignRecord
 from registry.design.record.base import Trait
 from registry.design.record.classification import UNCLASSIFIED
@@ -107,7 +107,10 @@ def decide(
             or _name_side_effect(base, draft, after)
         )
         if not full_reason:
-            needs_claim = requirement["minimums"] != SHORT_MINIMUMS and rewords_terms(base.record, after)
+            may_bind = rewords_terms(base.record, after)
+            if submission != Submission.BY_PROGRAM:
+                may_bind = may_bind or rewords_general_notes(base.record, after)
+            needs_claim = may_bind and requirement["minimums"] != SHORT_MINIMUMS
             if not needs_claim or submission != Submission.IN_CONSOLE:
                 short_requirement = _shorten(requirement, submission, needs_claim=needs_claim)
                 return Decision(short_requirement | _mark_descriptive(base.record, after))

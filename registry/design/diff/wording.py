@@ -12,6 +12,8 @@ from .files import judge_files
 
 TERMS = ("contracts", "events", "saga")
 """The sections whose words can bind the other side."""
+OWN_AFFAIRS = ("testing", "monitoring")
+"""The sections whose notes promise the other side nothing."""
 _ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w.-]*\w", re.IGNORECASE)
 """An address that the console may show as text, but that readers copy, or that becomes a link in an export."""
 
@@ -66,6 +68,12 @@ def rewords_terms(before: DesignRecord, after: DesignRecord) -> bool:
     """Whether text inside contracts, events or the saga differs. Only a person can tell whether it means the same."""
     changes = [change for change in compare(before, after) if change.spec and change.spec.is_wording]
     return any(change.section in TERMS for change in changes) or bool(list_annotated_places(before, after))
+
+
+def rewords_general_notes(before: DesignRecord, after: DesignRecord) -> bool:
+    """Whether a note differs that may state terms outside their chapters, as the notes of an imported page do."""
+    places = {note.about or note.section or "" for note in set(before.notes) ^ set(after.notes)}
+    return any(pointers.get_section(place) not in OWN_AFFAIRS for place in places)
 
 
 def list_annotated_places(before: DesignRecord, after: DesignRecord) -> set[str]:
