@@ -140,6 +140,5 @@ def _format_value(part: Settings, name: str) -> str:
 
 
 def _build_error_value(row: Settings) -> Value:
-    return Value(
-        f"{row.get('status', '')} {row.get('code', '')}".strip(), "action", labels.format_choice(row.get("action", ""))
-    )
+    action = labels.format_choice(row["action"]) if "action" in row else "no action is stated"
+    return Value(f"{row.get('status', '')} {row.get('code', '')}".strip(), "action", action)

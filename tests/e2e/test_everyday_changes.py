@@ -39,7 +39,7 @@ def test_a_timeout_is_changed_and_the_demo_s_reviewers_sign(visit: Callable[...,
     page = visit("ann")
     effort = Effort(page)
     page.get_by_role("link", name="Live settings").first.click()
-    page.get_by_role("link", name="Change", exact=True).click()
+    page.get_by_role("link", name="Propose a change").click()
     page.get_by_label("Read timeout", exact=True).fill("1800")
     expect(page.locator("#impact")).to_contain_text("1.8 s")
     page.get_by_label("Why").fill("The bank answers faster now")

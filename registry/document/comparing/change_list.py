@@ -29,7 +29,7 @@ _RISKS = (
     ("Live settings", re.compile(r"topics|ordering|deduplication")),
     (_OPERATIONS, re.compile(r"contracts|events")),
 )
-_LINKS, _OTHER, _WORDING = "Links in texts", "Other values", "Wording"
+_LINKS, _OTHER, _WORDING = "Links in texts", "Other values", "Texts"
 _ORDER = [*(title for title, _ in _RISKS), _LINKS, _OTHER, _WORDING]
 _RATINGS = ("breaking", "not_compared", "worse", "")
 
@@ -129,7 +129,7 @@ def _sort(changes: list[ListedChange]) -> list[ListedChange]:
 def _build_change(node: Node, view: DocumentView) -> ListedChange:
     difference = describe_difference(node, view)
     sides = marking.format_sides(node, view) if node.is_value else ("", "")
-    is_replaced = all(sides) and difference == marking.mark_texts(*sides)
+    is_replaced = any(sides) and difference == marking.mark_texts(*sides)
     place = name_place(node, view)
     return ListedChange(_classify(node, view), place, _find_anchor(node), difference, sides if is_replaced else None)
 

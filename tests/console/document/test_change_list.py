@@ -16,10 +16,10 @@ NOTE = "Refunds wait for a day. " * 10 + "Read [the runbook](https://wiki.exampl
 @pytest.mark.parametrize(
     ("old", "new", "group", "quotation"),
     [
-        ("Read", "Follow", "Wording", "for a day. <del>Read</del> <ins>Follow</ins>"),
+        ("Read", "Follow", "Texts", "for a day. <del>Read</del> <ins>Follow</ins>"),
         ("wiki.example", "other.example", "Links in texts", "(https://other.example/a)</ins>"),
-        ("day", "week", "Wording", "<ins>week."),
-        pytest.param("day", "very " * 20 + "long day", "Wording", "changed", id="too long to quote"),
+        ("day", "week", "Texts", "<ins>week."),
+        pytest.param("day", "very " * 20 + "long day", "Texts", "changed", id="too long to quote"),
     ],
 )
 def test_a_change_in_a_long_note_is_quoted_and_a_link_is_no_wording(db, old, new, group, quotation):

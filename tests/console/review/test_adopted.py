@@ -46,7 +46,9 @@ def test_each_person_signs_all_with_one_password(ann, cora, paul, ivy, zoe):
     adopting.submit([bank, *others], by=ann)
     assert "Adopted designs" in text(sign_in(ann).get("/observations/sign/", follow=True))
     page = text(steps.open_page(ann))
-    assert page.count("Pay.") == page.count("98.76") == 1
+    common, _, own = page.partition("In each of them")[2].partition(" Read ")
+    assert (common.count("Pay."), common.count("98.76")) == (1, 0)
+    assert (own.count("Pay."), own.count("98.76")) == (3, 1)
     steps.sign_all(ann, cora, paul, ivy, zoe)
     assert not Integration.objects.filter(in_force=None).exists()
     assert SignOff.objects.filter(person=ann).values("signature", "review").distinct().count() == 3

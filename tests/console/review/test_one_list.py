@@ -64,10 +64,10 @@ def test_each_change_is_said_once_with_its_verdict_and_effect():
     assert draw_rows(CALLS, after) == [
         "Guarantee of ordering kitchen Strict None Consumers can miss or misread messages and files.",
         "Consistency model, Max lag 5 s 10 min × 120",
-        "Overview, Purpose Feed people.",
+        "Overview, Purpose empty Feed people.",
     ]
     page = parse(render_to_string("console/document/change_list.html", {"listed_changes": compare(CALLS, after)}))
-    assert [read_text(row.th) for row in page.select(".change-kind")] == ["Breaking", "Worse", "Wording"]
+    assert [read_text(row.th) for row in page.select(".change-kind")] == ["Breaking", "Worse", "Texts"]
     assert [read_text(cell) for cell in page.select(".change-side")] == ["Strict", "None", "5 s", "10 min"]
 
 
