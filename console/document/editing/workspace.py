@@ -84,9 +84,16 @@ class Workspace:
         deletion = draft_history.find_last_edit(self.revision, self.find_missing_item(place))
         return f"{self.name_author(deletion)} deleted this {items.spec.inner.TITLE.lower()}."
 
+    @property
+    def seen_edits(self) -> int:
+        """The page of an approved version sends 0, for the draft to come. It has seen all that led to that version."""
+        if self.revision.may_change:
+            return self.edit.seen_edits
+        return self.edit.seen_edits or self.revision.edit_count
+
     def require_seen(self, node: Node) -> None:
         """Nobody deletes or overwrites what a colleague has written since their page was drawn."""
-        later_edits = draft_history.select_edits(self.revision).filter(number__gt=self.edit.seen_edits)
+        later_edits = draft_history.select_edits(self.revision).filter(number__gt=self.seen_edits)
         for later_edit in later_edits.select_related("by"):
             if self.is_from_this_window(later_edit):
                 continue
@@ -99,7 +106,7 @@ class Workspace:
 
         That includes the author's own move, which their page may not show yet.
         """
-        seen_order = draft_history.rebuild(self.revision, self.edit.seen_edits).lists.get(items.id, [])
+        seen_order = draft_history.rebuild(self.revision, self.seen_edits).lists.get(items.id, [])
         if [row.identity for row in items if row.identity in seen_order] != seen_order:
             raise Conflict(
                 f"The rows of {items.label} have moved meanwhile.", "Check that you are pasting into the right row."
