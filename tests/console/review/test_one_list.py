@@ -68,7 +68,14 @@ def test_each_change_is_said_once_with_its_verdict_and_effect():
     ]
     page = parse(render_to_string("console/document/change_list.html", {"listed_changes": compare(CALLS, after)}))
     assert [read_text(row.th) for row in page.select(".change-kind")] == ["Breaking", "Worse", "Texts"]
-    assert [read_text(cell) for cell in page.select(".change-side")] == ["Strict", "None", "5 s", "10 min"]
+    assert [read_text(cell) for cell in page.select(".change-side")] == [
+        "Strict",
+        "None",
+        "5 s",
+        "10 min",
+        "empty",
+        "Feed people.",
+    ]
 
 
 def test_a_computed_effect_stands_with_its_cause_and_not_with_its_neighbor():
