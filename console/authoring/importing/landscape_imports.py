@@ -21,7 +21,16 @@ from console.forms.form_pages import FormData
 from console.forms.uploads import read_upload
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.formats.importers.landscape.assignments import COLUMN, FIRST_ROW, MAX_SAMPLES, UNIT, WORDS, Question
+from registry.design.quantities.plurals import format_count
+from registry.formats.importers.landscape.assignments import (
+    CALLER,
+    COLUMN,
+    FIRST_ROW,
+    MAX_SAMPLES,
+    UNIT,
+    WORDS,
+    Question,
+)
 from registry.formats.importers.landscape.sheets import CHOICES
 from registry.services.authoring import landscape_imports, uploads
 from registry.support.errors import DomainError, Invalid
@@ -94,7 +103,7 @@ def _preview_or_save(request: PageRequest, key: uuid.UUID, *, saves: bool) -> Ht
 
 
 def _hash_assignments(questions: Iterable[Question]) -> str:
-    answers = [question.answer for question in questions if question.subject in (FIRST_ROW, COLUMN, UNIT)]
+    answers = [question.answer for question in questions if question.subject in (FIRST_ROW, COLUMN, UNIT, CALLER)]
     return hashlib.sha256(ascii(answers).encode()).hexdigest()[:12]
 
 
@@ -103,13 +112,17 @@ def _save(request: PageRequest, plan: landscape_imports.Plan) -> HttpResponse:
         landscape_imports.apply(plan, by=get_user(request))
     except DomainError as error:
         return _render_preview(request, plan, error)
-    message = f"{plan.source.filename} was imported. New entries: {plan.count:,}."
+    message = f"{plan.source.filename} was imported."
+    if plan.differences:
+        count = format_count(len(plan.differences), "integration")
+        message = f"{plan.source.filename} differs from {count}. Those values were not taken."
+    message += f" New entries: {plan.count:,}."
     if plan.corrects:
         message += f" Corrected drafts: {len(plan.corrections):,}."
     questions = plan.landscape.assignments.questions.values()
     if any(question.subject == WORDS and not question.answer for question in questions):
         message += " Settings that you didn't tick were only saved as notes."
-    messages.success(request, message)
+    messages.add_message(request, messages.WARNING if plan.differences else messages.SUCCESS, message)
     if any(row.action in ("create", "correct") for row in plan.integrations):
         return redirect(f"{reverse('integrations')}?revision_state=draft")
     return redirect("systems")
@@ -140,11 +153,37 @@ def _describe_questions(plan: landscape_imports.Plan, *subjects: str) -> list[di
     return descriptions
 
 
+def _describe_integrations(plan: landscape_imports.Plan) -> list[dict[str, Any]]:
+    """Those that need attention come first."""
+    entries = []
+    for plan_item, (slug, new) in zip(plan.integrations, plan.landscape.integrations.items(), strict=True):
+        joined_rows = [place.position for place in new.rows] if len(new.rows) > 1 else []
+        entries.append({"item": plan_item, "differences": plan.differences.get(slug), "joined_rows": joined_rows})
+    return sorted(entries, key=lambda entry: not _needs_attention(entry))
+
+
+def _needs_attention(entry: dict[str, Any]) -> bool:
+    return bool(entry.get("differences") or entry.get("joined_rows"))
+
+
+def _describe_list(title: str, entries: list[dict[str, Any]]) -> dict[str, Any]:
+    return {
+        "title": title,
+        "entries": entries,
+        "new_count": sum(entry["item"].action == "create" for entry in entries),
+        "needs_attention": any(map(_needs_attention, entries)),
+    }
+
+
 def _render_preview(
     request: PageRequest, plan: landscape_imports.Plan, error: DomainError | None = None, *, is_unseen: bool = False
 ) -> HttpResponse:
     questions = plan.landscape.assignments.questions.values()
-    lists = {"Integrations": plan.integrations, "Systems": plan.systems, "Teams": plan.teams}
+    lists = {
+        "Integrations": _describe_integrations(plan),
+        "Systems": [{"item": system} for system in plan.systems],
+        "Teams": [{"item": team} for team in plan.teams],
+    }
     context = {
         "plan": plan,
         "refused": error,
@@ -154,8 +193,9 @@ def _render_preview(
         "column_questions": _describe_questions(plan, COLUMN),
         "unit_questions": _describe_questions(plan, UNIT),
         "value_questions": _describe_questions(plan, *CHOICES),
+        "caller_questions": _describe_questions(plan, CALLER),
         "unread_cells": plan.landscape.unread_cells[:MAX_UNREAD_CELLS],
         "word_questions": [question for question in questions if question.subject == WORDS],
-        "lists": [(title, rows, sum(row.action == "create" for row in rows)) for title, rows in lists.items()],
+        "lists": [_describe_list(title, entries) for title, entries in lists.items() if entries],
     }
     return render(request, "console/authoring/import/landscape_preview.html", context, status=400 if error else 200)

@@ -51,6 +51,7 @@ NAMES = {
     "deprecation.sunset": "Sunset date",
     "definition.proto": "Protobuf definition",
     "definition.graphql": "GraphQL definition",
+    "definition.file_pattern": "File name",
     "definition.location": "File location",
     "definition.bad_file": "Handling of a bad file",
     "deduplication.strategy": "Deduplication strategy",

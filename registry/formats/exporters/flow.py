@@ -406,7 +406,7 @@ def _describe_call(call: Call) -> str:
     if call.is_upload:
         verb = "uploads files to"
     elif call.is_download:
-        verb = "fetches files of"
+        verb = "receives files from"
     breaker = ", ".join(summarize_breaker(call.contract.policy.circuit_breaker))
     facts = [call.protocol or "protocol not stated", *([f"circuit breaker {breaker}"] if breaker else [])]
     facts += summarize_retry(call.contract.policy.retry)[:1]

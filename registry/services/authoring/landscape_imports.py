@@ -16,6 +16,7 @@ from registry.services.authoring import (
     descriptions,
     integrations,
     landscape_corrections,
+    landscape_differences,
     landscape_matching,
     revisions,
     uploads,
@@ -51,6 +52,8 @@ class Plan:
     corrections: dict[str, landscape_corrections.Correction]
     """What can be corrected, by its slug in the file. It only happens with `corrects`."""
     corrects: bool
+    differences: dict[str, list[str]]
+    """The labels of the values that existing integrations don't take, by the slug in the file. Empty in the API."""
 
     @property
     def count(self) -> int:
@@ -97,6 +100,10 @@ def build_plan(
         if corrects and slug in corrections:
             plan_item = replace(plan_item, slug=matches.drafts[slug].integration.slug, action="correct")
         integration_items.append(plan_item)
+    differences = {}
+    if answers is not None:
+        differences = _find_differences(contents, matches, corrections if corrects else {})
+        _drop_unused_systems(contents, differences.keys() - (corrections if corrects else {}).keys())
     notes = [*_note_other_teams(contents, owners), *_format_notes(contents)]
     if not may_manage and contents.teams.keys() - teams.keys():
         notes.insert(
@@ -121,7 +128,33 @@ def build_plan(
         notes,
         corrections,
         corrects,
+        differences,
     )
+
+
+def _find_differences(
+    contents: Landscape,
+    matches: landscape_matching.Matches,
+    corrections: Mapping[str, landscape_corrections.Correction],
+) -> dict[str, list[str]]:
+    differences = {}
+    for slug, version in matches.versions.items():
+        new = contents.integrations[slug]
+        document = corrections[slug].document if slug in corrections else version.document
+        if new.rows and (labels := landscape_differences.list_differences(new, version.integration.name, document)):
+            differences[slug] = labels
+    return differences
+
+
+def _drop_unused_systems(contents: Landscape, untaken_slugs: Container[str]) -> None:
+    """Leave out the systems that only rows name which aren't taken, and the teams that only those systems have."""
+    used_systems = set(contents.listed_systems)
+    for slug, new in contents.integrations.items():
+        if slug not in untaken_slugs:
+            used_systems.update(new.systems, new.parties)
+    unused_teams = {contents.systems.pop(slug).get("team", "") for slug in contents.systems.keys() - used_systems}
+    for team in unused_teams - {system.get("team") for system in contents.systems.values()}:
+        contents.teams.pop(team, None)
 
 
 def apply(plan: Plan, *, by: Person) -> None:
@@ -177,8 +210,10 @@ def _summarize(new: NewIntegration) -> str:
         ", ".join(system for system, role in new.parties.items() if role == side) for side in ("consumer", "provider")
     )
     overview = new.document.get("overview", {})
-    protocols = dict.fromkeys(contract.get("protocol") for contract in new.document.get("contracts", []))
-    direction = " → ".join(sides)
+    contracts = new.document.get("contracts", [])
+    protocols = dict.fromkeys(contract.get("protocol") for contract in contracts)
+    writers = {contract.get("definition", {}).get("written_by") for contract in contracts}
+    direction = " → ".join(reversed(list(sides)) if writers == {"provider"} else sides)
     if not any(new.parties.values()):
         direction = f"{', '.join(new.parties)} (sides unknown)"
     facts = (direction, overview.get("type", "").replace("_", "-"), *protocols, overview.get("criticality"))

@@ -23,6 +23,8 @@ class Matches:
     new_slugs: dict[str, str] = field(default_factory=dict)
     drafts: dict[str, Revision] = field(default_factory=dict)
     """The newest versions that the rows may correct."""
+    versions: dict[str, Revision] = field(default_factory=dict)
+    """The newest versions of the existing integrations."""
 
 
 def match_integrations(contents: Landscape, digest: str) -> Matches:
@@ -55,6 +57,9 @@ def match_integrations(contents: Landscape, digest: str) -> Matches:
             is_imported = new.has_other_reading and new.opposite_slug in from_this_file
             if is_imported or _is_same_row(opposite, new, contents):
                 matches.existing_slugs[slug] = new.opposite_slug
+    for slug, existing_slug in matches.existing_slugs.items():
+        if version := stored[existing_slug]:
+            matches.versions[slug] = version
     _choose_new_slugs(contents, matches, set(stored))
     return matches
 

@@ -6,14 +6,14 @@ from dataclasses import dataclass, field
 
 MAX_QUESTIONS = 300
 MAX_SAMPLES = 3
-COLUMN, FIRST_ROW, UNIT, WORDS = "column", "first row", "unit", "words"
+CALLER, COLUMN, FIRST_ROW, UNIT, WORDS = "caller", "column", "first row", "unit", "words"
 
 
 @dataclass(slots=True)
 class Question:
     key: str
     subject: str
-    """COLUMN, FIRST_ROW, UNIT, WORDS, or the meaning of the column that has this value."""
+    """CALLER, COLUMN, FIRST_ROW, UNIT, WORDS, or the meaning of the column that has this value."""
     text: str
     options: Mapping[str, str]
     answer: str

@@ -1,5 +1,6 @@
 """Decides what each column of a sheet contains: by a person's answer, by its heading, or by its cells."""
 
+from collections import defaultdict
 from collections.abc import Sequence
 
 from ..coercion import to_line
@@ -47,7 +48,7 @@ def map_columns(
                 landscape.note(place, f"The column “{to_line(heading, 60)}” fills no field, and is kept as a note.")
         else:
             landscape.note(place, f"The column “{to_line(heading, 60)}” is not imported.")
-    if "source" in columns:
+    if "source" in columns and not can_ask:
         landscape.note(place, DIRECTION)
     return columns
 
@@ -103,10 +104,23 @@ def _read_headings(header: list[str], landscape: Landscape) -> list[str]:
     for definition in landscape.custom_fields.get("system" if "system" in supported else "integration", ()):
         for spelling in (definition.name, definition.slug, CUSTOM_PREFIX + definition.slug):
             custom_columns[normalize_name(spelling)] = CUSTOM_PREFIX + definition.slug
+    field_columns = {} if "system" in supported else _index_fields(landscape)
     meanings: list[str] = []
     for name, heading in zip(names, header, strict=True):
         if name and (name in supported or not supported) and (name in SIDES or name not in meanings):
             meanings.append(name)
+        elif custom_column := custom_columns.get(normalize_name(heading)):
+            meanings.append(custom_column)
         else:
-            meanings.append(custom_columns.get(normalize_name(heading), NOTE))
+            meaning = field_columns.get(normalize_name(heading), NOTE)
+            meanings.append(NOTE if name or meaning in meanings else meaning)
     return meanings
+
+
+def _index_fields(landscape: Landscape) -> dict[str, str]:
+    """Return the meaning of each label or name that only one field has."""
+    meanings = defaultdict(set)
+    for meaning, field in landscape.editor.fields.items() if landscape.editor else ():
+        for spelling in (field.label, field.spec.name):
+            meanings[normalize_name(spelling)].add(meaning)
+    return {spelling: candidates.pop() for spelling, candidates in meanings.items() if len(candidates) == 1}

@@ -119,7 +119,8 @@ class RowWriter:
     def _note_value(self, column: AssignedColumn, writing: Writing) -> None:
         words = writing.words[column.field]
         if column.field in writing.systems:
-            slug = self.landscape.add_system(self.texts[column], self.place)
+            slug = self.landscape.mention_system(self.texts[column], self.place)
+            self.integration.systems.add(slug)
             words = self.landscape.systems[slug]["name"]
         self.integration.values[column.field, to_line(words, 100) or ""] = None
 

@@ -100,6 +100,12 @@ class NewIntegration:
     """The cells of a row that filled no field, each with its heading, and the first row that has them."""
     values: dict[tuple[Field, str], None] = field(default_factory=dict)
     """What the assigned columns gave, as it was read."""
+    rows: list[FilePosition] = field(default_factory=list)
+    """The rows of sheets that describe it."""
+    is_named: bool = False
+    """Whether the file gives its name."""
+    systems: set[str] = field(default_factory=set)
+    """Those that its rows name, as a side or in a field."""
 
 
 @dataclass(slots=True)
@@ -120,6 +126,8 @@ class Landscape:
     """Maps the slug of a number with the zeros that a workbook displays to its slug without them, and back."""
     teams: dict[str, dict[str, str]] = field(default_factory=dict)
     systems: dict[str, dict[str, Any]] = field(default_factory=dict)
+    listed_systems: set[str] = field(default_factory=set)
+    """Those with a row or an entity of their own. The others are only named by integrations."""
     integrations: dict[str, NewIntegration] = field(default_factory=dict)
     notes: dict[str, list[FilePosition]] = field(default_factory=dict)
     """What was guessed or not imported, and where."""
@@ -132,7 +140,12 @@ class Landscape:
         return self._add(self.teams, self.team_names.add(name, place, identifier), name, place, values) if name else ""
 
     def add_system(self, name: str, place: FilePosition, identifier: str = "", **values: str) -> str:
-        return self._add(self.systems, self.system_names.add(name, place, identifier), name, place, values)
+        slug = self._add(self.systems, self.system_names.add(name, place, identifier), name, place, values)
+        self.listed_systems.add(slug)
+        return slug
+
+    def mention_system(self, name: str, place: FilePosition, **values: str) -> str:
+        return self._add(self.systems, self.system_names.add(name, place), name, place, values)
 
     def get_or_add_integration(
         self,
@@ -151,8 +164,8 @@ class Landscape:
         if not (identifier or name):
             opposite_slug = require_slug(f"{providers[0][:48]}-to-{consumers[0][:48]}", place)
         ends = (providers[0], consumers[0]) if is_flow else (consumers[0], providers[0])
-        name = name or to_title(" to ".join(self.systems[end]["name"] for end in ends))
-        new = NewIntegration(name, place, opposite_slug=opposite_slug)
+        title = name or to_title(" to ".join(self.systems[end]["name"] for end in ends))
+        new = NewIntegration(title, place, opposite_slug=opposite_slug, is_named=bool(name))
         new.is_named_from_provider = is_flow and bool(opposite_slug)
         integration = self.integrations.setdefault(slug, new)
         parties = dict.fromkeys(consumers, "consumer") | dict.fromkeys(providers, "provider")

@@ -12,7 +12,7 @@ from registry.design.record.base import MAX_LIST_LENGTH
 from ..coercion import make_unique, to_line
 from ..reading.files import refuse
 from . import editors, fields, spellings
-from .assignments import FIRST_ROW
+from .assignments import CALLER, FIRST_ROW
 from .columns import CUSTOM_PREFIX, HEADER_FIX, NOTE, PAIRS, map_columns
 from .model import TYPES_FROM_PROVIDER, FilePosition, Landscape, NewIntegration, to_title
 from .spellings import match_choice, score_header
@@ -32,6 +32,7 @@ KIND_OPTIONS = {
 }
 CRITICALITY_OPTIONS = {"": "Leave empty"} | {level: level.capitalize() for level in spellings.CRITICALITIES.values()}
 FIRST_ROW_OPTIONS = {"": "Choose", "header": "It names the columns", "data": "It is data"}
+CALLER_OPTIONS = {"": "Not known", "source": "The source", "target": "The target"}
 NO_SIDES = "The protocol doesn't tell who the consumer is, so the parties of this row get no role."
 _NO_VALUE = re.compile(r"[-–—?]+|#?n/?a|n\.a\.|tb[dc]|none|null|nan|unknown|\\N", re.IGNORECASE)
 _ERROR = re.compile(r"#(?:REF!|VALUE!|NAME\?|DIV/0!|NUM!)")
@@ -218,7 +219,8 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
     protocol, kind, criticality = _read_choices(row, place, landscape)
     sides = PAIRS[0] if "consumer" in row else PAIRS[1]
     kind, other_kind = _follow_protocol(row, protocol, kind, place, landscape)
-    if is_flow := "consumer" not in row and kind in TYPES_FROM_PROVIDER:
+    consumer_side = _choose_consumer_side(row, protocol, kind, landscape)
+    if consumer_side == "target":
         sides = sides[::-1]
     if missing := [side for side in sides if not row[side].strip(",; \n")]:
         landscape.note(place, f"This row has no {missing[0]}, and is not imported.")
@@ -227,18 +229,24 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
     if set(consumers) & set(providers):
         landscape.note(place, "This row has the same system on both sides, and is not imported.")
         return
-    has_sides = "consumer" in row or bool(kind) or _is_source_the_caller(row, protocol, landscape)
+    has_sides = bool(consumer_side)
     if not has_sides:
         landscape.note(place, NO_SIDES)
-    title, is_flow = to_title(row["integration"] or row["name"]), is_flow and landscape.assignments.can_ask
+    title = to_title(row["integration"] or row["name"])
+    is_flow = consumer_side == "target" and landscape.assignments.can_ask
     integration = landscape.get_or_add_integration(
         consumers, providers, place, title, _get_identifier(row), has_sides=has_sides, is_flow=is_flow
     )
     integration.other_type = integration.other_type or other_kind
+    integration.rows.append(place)
+    integration.systems.update(consumers, providers)
     contracts = []
     if has_sides and protocol not in ("", "events"):
         contracts = _add_contracts(integration, protocol, consumers, providers)
     _write_fields(row, integration, contracts, place, landscape)
+    if is_flow and protocol == "file":
+        for contract in contracts:
+            contract.setdefault("definition", {}).setdefault("written_by", "provider")
     custom_values = _read_custom_values(row, "integration", place, landscape)
     overview = {
         "type": kind,
@@ -251,6 +259,8 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
     for name in ("type", "criticality", "purpose", "project"):
         if overview[name] and overview[name] != integration.document["overview"][name]:
             row.setdefault(f"{NOTE}:{name.capitalize()}", str(overview[name]))
+    if landscape.assignments.can_ask:
+        _keep_unused_cells(row, integration, overview["custom_fields"], landscape)
     if not has_sides:
         row[f"{NOTE}:Protocol"] = row["protocol"]
         row[f"{NOTE}:Direction"] = f"from {row['source']} to {row['target']}"
@@ -264,6 +274,33 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
         del topic["producer"]
     if row["topic"] and topic not in integration.document.setdefault("topics", []):
         integration.document["topics"].append(topic)
+
+
+def _keep_unused_cells(row: Row, integration: NewIntegration, custom_values: Any, landscape: Landscape) -> None:
+    """A serial number makes no slug, and an integration has only one name and one set of custom values."""
+    if not _get_identifier(row):
+        row[f"{NOTE}:ID"] = row["id"]
+    for meaning in ("integration", "name"):
+        if to_title(row[meaning]) != integration.name:
+            row[f"{NOTE}{meaning}:Name"] = row[meaning]
+    if custom_values and custom_values != integration.document["overview"]["custom_fields"]:
+        for definition in landscape.custom_fields["integration"]:
+            row[f"{NOTE}:{definition.name}"] = row[CUSTOM_PREFIX + definition.slug]
+
+
+def _choose_consumer_side(row: Row, protocol: str, kind: str, landscape: Landscape) -> str:
+    """Return the meaning of the consumer's column, or "". Where data goes doesn't tell who calls, so that is asked."""
+    if "consumer" in row:
+        return "consumer"
+    if not kind:
+        return "source" if _is_source_the_caller(row, protocol, landscape) else ""
+    usual_side = "target" if kind in TYPES_FROM_PROVIDER else "source"
+    if not landscape.assignments.can_ask or (usual_side == "target" and protocol != "other"):
+        return usual_side
+    default = "" if protocol in ("database", "other") else usual_side
+    sample = f"{row['source']} → {row['target']}"
+    label = labels.format_choice(protocol or kind)
+    return landscape.assignments.ask(CALLER, label, CALLER_OPTIONS, [sample], default=default)
 
 
 def _is_source_the_caller(row: Row, protocol: str, landscape: Landscape) -> bool:
@@ -351,7 +388,7 @@ def _add_systems(cell: str, team: str, place: FilePosition, landscape: Landscape
         place.refuse(f"a cell names more than {MAX_SYSTEMS_IN_CELL} systems", "Use several rows.")
     if len(names) > 1:
         landscape.note(place, f"“{to_line(cell, 60)}” is read as {len(names)} systems.")
-    return [landscape.add_system(name, place, team=landscape.add_team(team, place)) for name in names]
+    return [landscape.mention_system(name, place, team=landscape.add_team(team, place)) for name in names]
 
 
 def _add_contracts(

@@ -76,7 +76,7 @@ def test_the_protocol_decides_the_sides_and_a_flow_is_named_from_its_source(ann)
     api = landscape_imports.build_plan(sheet, "a", by=ann)
     assert [(row.slug, row.name, row.detail) for row in console.integrations] == [
         ("shop-to-tax", "Shop to Tax", "shop → tax · synchronous · rest"),
-        ("hr-to-payroll", "HR to Payroll", "payroll → hr · file-based · file"),
+        ("hr-to-payroll", "HR to Payroll", "hr → payroll · file-based · file"),
     ]
     assert [row.slug for row in api.integrations] == ["tax-to-shop", "payroll-to-hr"]
     assert "the protocol suggests the opposite" in str(api.notes)
