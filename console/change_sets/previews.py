@@ -22,6 +22,7 @@ from registry.design.change_sets.edits import NO_ITEMS, Edit
 from registry.design.change_sets.summaries import SEPARATOR, Line, Summary
 from registry.design.record.field_names import name_path
 from registry.design.record.findings import Problem
+from registry.design.rules import RULES
 from registry.document.fields.quantity_fields import explain_problem, parse_value
 from registry.document.fields.text import format_for_control, parse_control
 from registry.models import ChangeSet, ChangeSetEntry, Role
@@ -292,6 +293,11 @@ def _build_rows(request: PageRequest, change_set: ChangeSet) -> list[Row]:
     return rows
 
 
+def _name_rule(code: str) -> str:
+    """A house rule has no title."""
+    return f"“{RULES[code].title}”" if code in RULES else f"the house rule {code.removeprefix('house/')}"
+
+
 def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainError | None = None) -> HttpResponse:
     if change_set.submitted_at:
         messages.info(request, "This change set is submitted already.")
@@ -318,7 +324,8 @@ def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainE
         "unticked": unticked,
         "undecided_count": sum(bool(entry.doubts) and entry.pk in unticked for entry in ready),
         "warnings": [
-            (code, texts, justifications.get(code, "")) for code, texts in previews.collect_new_warnings(ready).items()
+            (code, _name_rule(code), texts, justifications.get(code, ""))
+            for code, texts in previews.collect_new_warnings(ready).items()
         ],
         "file_count": sum(entry.summary["has_files"] for entry in ready),
         "meanings": list(dict.fromkeys(entry.preview["meaning"] for entry in ready)),

@@ -3,10 +3,11 @@
 import pytest
 from bs4 import BeautifulSoup
 
+from registry.design.rules import RULES
 from registry.models import ChangeSet, HouseRule, Integration, Organisation, Review, ReviewMode, Revision, SignOff, Team
 from registry.services.authoring import attachments, integrations, revisions
 from registry.services.catalog import entries
-from registry.services.change_sets import starting
+from registry.services.change_sets import previews, starting
 from tests import landscape
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import move_url
@@ -92,6 +93,7 @@ def test_one_justification_serves_the_same_warning_in_all_drafts(ann, zoe):
         add_draft(slug, ann)
     names = [name for name in form(choose(ann, "one", "two"), "preview") if name.startswith("why-")]
     assert names == ["why-house/few-retries"]
+    assert "Justification for the house rule few-retries" in text(open_page(ann))
     refused = send_preview(ann, **dict.fromkeys(names, ""), title="Our drafts")
     assert (refused.status_code, form(refused, "preview")["title"], Review.objects.count()) == (400, "Our drafts", 0)
     send_preview(ann, **dict.fromkeys(names, "Measured"))
@@ -187,3 +189,11 @@ def test_the_pages_need_no_query_for_each_draft(ann, zoe):
         send_preview(ann)
         with signing_limit:
             signer.get(url)
+
+
+def test_a_justification_is_asked_for_by_the_title_of_its_rule(ann, monkeypatch):
+    add_draft("one", ann)
+    monkeypatch.setattr(previews, "collect_new_warnings", lambda entries: {"file-name-fixed": ["It has no date."]})
+    page = text(choose(ann, "one"))
+    assert f"Justification for “{RULES['file-name-fixed'].title}”" in page
+    assert "file-name-fixed" not in page
