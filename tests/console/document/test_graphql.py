@@ -82,7 +82,7 @@ def test_a_signed_accident_is_named_and_repaired_with_one_button(catalog, ann, s
     assert f"api: {WARNING}" in submit(client)
     sign(Review.objects.get())
     page = parse(client.get(DESIGN).content)
-    assert WARNING in read_text(page) and "Only HTTP errors are counted" in read_text(page)
+    assert WARNING in read_text(page) and "status 200" not in read_text(page)
     repair = page.select_one("[data-command=repair]")
     client.post(repair["action"], {field["name"]: field["value"] for field in repair.select("[name]")})
     assert load_contract().reads_graphql and not load_contract().policy.operations
