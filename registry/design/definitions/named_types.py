@@ -1,5 +1,6 @@
 """Tables of several JSON Schemas, in which fields that recur together are described once, as a named type."""
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -10,6 +11,8 @@ from .properties import Row, Table, build_table
 
 MAX_ROWS = 2_000
 MIN_FIELDS = 2
+_UNNAMED = re.compile(r"form \d+|[(\[/].*")
+"""The rows that the table names itself: alternatives, positions in a list, and patterns."""
 
 
 class Node(NamedTuple):
@@ -32,10 +35,10 @@ class NamedTypes:
         for schema in dict.fromkeys(schemas):
             self._count(_build_tree(build_table(schema, MAX_ROWS).rows))
 
-    def build_table(self, schema: str) -> Table:
-        """Return the fields of a schema. It has no rows if the schema is invalid or describes no content."""
+    def build_table(self, schema: str, place: str) -> Table:
+        """Return the fields of the body at `place`. It has no rows if the schema is invalid or describes no content."""
         table = build_table(schema, MAX_ROWS)
-        return Table(tuple(self._iter_rows(_build_tree(table.rows), depth=0)), table.is_cut)
+        return Table(tuple(self._iter_rows(_build_tree(table.rows), place, depth=0)), table.is_cut)
 
     def _count(self, nodes: tuple[Node, ...]) -> None:
         self._uses[nodes] += 1
@@ -43,26 +46,39 @@ class NamedTypes:
             for node in nodes:
                 self._count(node.children)
 
-    def _iter_rows(self, nodes: tuple[Node, ...], depth: int) -> Iterator[Row]:
+    def _iter_rows(self, nodes: tuple[Node, ...], place: str, depth: int) -> Iterator[Row]:
         for node in nodes:
             row = replace(node.row, depth=depth)
             if len(node.children) >= MIN_FIELDS and self._uses[node.children] > 1:
-                name = self._get_name(node)
+                name = self._get_name(node, place)
                 yield replace(row, type=f"list of {name}" if row.type.startswith("list") else name)
             else:
                 yield row
-                yield from self._iter_rows(node.children, depth + 1)
+                yield from self._iter_rows(node.children, _name_use(node.row, place), depth + 1)
 
-    def _get_name(self, node: Node) -> str:
+    def _get_name(self, node: Node, place: str) -> str:
         if node.children not in self._names:
-            stem = node.row.name.rpartition(": ")[2]
-            fields = frozenset(child.row.name for child in node.children)
-            stem = self._file_names.get(fields) or stem[:1].upper() + stem[1:]
-            candidates = (stem if number == 1 else f"{stem} {number}" for number in count(1))
-            name = next(candidate for candidate in candidates if candidate not in self._names.values())
+            name = next(name for name in self._propose_names(node, place) if name not in self._names.values())
             self._names[node.children] = name
-            self.tables[name] = Table(tuple(self._iter_rows(node.children, depth=0)))
+            self.tables[name] = Table(tuple(self._iter_rows(node.children, name, depth=0)))
         return self._names[node.children]
+
+    def _propose_names(self, node: Node, place: str) -> Iterator[str]:
+        if file_name := self._file_names.get(frozenset(child.row.name for child in node.children)):
+            yield file_name
+        use = _name_use(node.row, place)
+        name = use[:1].upper() + use[1:]
+        yield name
+        if not name.endswith(f" of {place}"):
+            name = f"{name} of {place}"
+            yield name
+        for number in count(2):
+            yield f"{name} ({number})"
+
+
+def _name_use(row: Row, place: str) -> str:
+    name = row.name.rpartition(": ")[2]
+    return f"{name} of {place}" if _UNNAMED.fullmatch(name) else name
 
 
 def _build_tree(rows: Sequence[Row]) -> tuple[Node, ...]:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from registry.design.definitions import properties
 from registry.design.definitions.bodies import WITH_JSON, get_body
 from registry.design.definitions.named_types import NamedTypes
 from registry.design.definitions.properties import Row, Table
@@ -36,7 +37,7 @@ class BodyWriter:
 
     def write_fields(self, schema: str, place: str) -> Iterator[Block]:
         """`place` names the body, for later ones that are the same."""
-        table = self.types.build_table(schema)
+        table = self.types.build_table(schema, place)
         if not table.rows:
             yield build_paragraph("Its schema names no fields.")
         elif table in self.places:
@@ -48,7 +49,7 @@ class BodyWriter:
     def write_example(self, example: str, schema: str | None) -> Iterator[Block]:
         """Without a table of fields, the example is all that describes the body."""
         is_long = self.may_shorten and example.count("\n") >= MAX_EXAMPLE_LINES
-        if is_long and schema and self.types.build_table(schema).rows:
+        if is_long and schema and properties.build_table(schema).rows:
             self.is_shortened = True
         else:
             yield Block("paragraph", rows=[[[Run("Example", is_italic=True)]]], keeps_with_next=True)
