@@ -28,7 +28,10 @@ class Consumer:
     teams: tuple[str, ...]
     effects: list[Effect]
     uses: tuple[str, ...] = ()
-    """The changed operations and events that it uses, as far as it states them."""
+    """The changed operations and events that it may use. A contract that lists no operations may use all."""
+    stated_uses: tuple[str, ...] = ()
+    stated_effects: tuple[Effect, ...] = ()
+    """The effects that reach it for certain, because it lists their operations, or they concern the whole API."""
 
     @property
     def verdict(self) -> VerdictName:
@@ -36,8 +39,9 @@ class Consumer:
 
     @property
     def worst_effects(self) -> list[Effect]:
+        """Empty if the verdict only rests on operations that it may use."""
         verdict = self.verdict
-        return [effect for effect in self.effects if effect.verdict == verdict]
+        return [effect for effect in self.stated_effects if effect.verdict == verdict]
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,10 +58,10 @@ def find_visible(revision: Revision, record: DesignRecord, verdict: Verdict) -> 
         return consumers
     slugs = [consumer.slug for consumer in consumers.affected]
     visible = set(Integration.objects.filter(slug__in=slugs).values_list("slug", flat=True))
-    affected = [
-        consumer if consumer.slug in visible else Consumer("", "Another integration", (), consumer.effects)
-        for consumer in consumers.affected
-    ]
+    affected = []
+    for consumer in consumers.affected:
+        unnamed = Consumer("", "Another integration", (), consumer.effects, stated_effects=consumer.stated_effects)
+        affected.append(consumer if consumer.slug in visible else unnamed)
     return replace(consumers, affected=affected)
 
 
@@ -103,11 +107,15 @@ class _ProviderChange:
         self.names_by_type = {event.type: event.name for event in record.events if event.type}
         self.keys = {name: to_key(name) for reaches in {effect.reaches for effect in described} for name in reaches}
 
+    def may_use_all(self, other: DesignRecord) -> bool:
+        return any(self._is_same_api(contract) and not contract.operations for contract in other.contracts)
+
+    def list_effects(self, names: set[str]) -> list[Effect]:
+        return [effect for effect in self.effects if not effect.reaches or not names.isdisjoint(effect.reaches)]
+
     def find_used_names(self, other: DesignRecord) -> set[str] | None:
-        """Return the changed names that a record uses, or None if it doesn't use this API at all."""
+        """Return the changed names that a record lists, or None if it doesn't use this API at all."""
         contracts = [contract for contract in other.contracts if self._is_same_api(contract)]
-        if any(not contract.operations for contract in contracts):
-            return set(self.keys)
         events = [
             event for event in other.events if event.published_by in self.systems or event.type in self.names_by_type
         ]
@@ -139,12 +147,23 @@ def _list_operations(contract: Contract) -> list[str]:
 def _build_consumer(slug: str, name: str, other: DesignRecord, changes: list[_ProviderChange]) -> Consumer | None:
     reached: list[Effect] = []
     uses: set[str] = set()
+    certain: list[Effect] = []
+    stated_uses: set[str] = set()
     for change in changes:
-        if (used := change.find_used_names(other)) is not None:
-            reached += [
-                effect for effect in change.effects if not effect.reaches or not used.isdisjoint(effect.reaches)
-            ]
+        if (listed := change.find_used_names(other)) is not None:
+            used = set(change.keys) if change.may_use_all(other) else listed
+            reached += change.list_effects(used)
             uses |= used
+            certain += change.list_effects(listed)
+            stated_uses |= listed
     if not reached:
         return None
-    return Consumer(slug, name, (), apply_modes(reached, other), tuple(sorted(uses)))
+    return Consumer(
+        slug,
+        name,
+        (),
+        apply_modes(reached, other),
+        tuple(sorted(uses)),
+        stated_uses=tuple(sorted(stated_uses)),
+        stated_effects=tuple(apply_modes(certain, other)),
+    )

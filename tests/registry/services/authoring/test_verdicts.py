@@ -10,6 +10,7 @@ from html import unescape
 from urllib.parse import quote
 
 import pytest
+from bs4 import BeautifulSoup
 from django.utils.html import strip_tags
 from integration_registry.records import plans
 
@@ -249,6 +250,25 @@ def test_change_that_only_another_integration_uses_fails_sync_and_notifies_its_t
     assert 'href="/integrations/returns/"' in page.text
     _, box = browsing.text(page).split("Effects on other integrations")
     assert "uses GET /refunds/{id} GET /refunds/{id}: the operation was removed. Its callers fail. Breaking" in box
+
+
+@pytest.mark.parametrize("lists_operations", [False, True])
+def test_only_an_integration_that_lists_an_operation_is_said_to_use_it(
+    judge_sync, ann, client, client_for, lists_operations
+):
+    operations = [{"name": "call", "method": "GET", "path": "/refunds/{id}"}] if lists_operations else []
+    document = edit(landscape.DOCUMENT, ("contracts", 0, "operations"), operations)
+    integrations.create(name="Returns", slug="returns", document=document, by=ann)
+    judge_sync(REFUNDS, API)
+    [consumer] = client_for(ann).get(f"/api/v1{PAGES}/descriptions").json()["consumers"]
+    assert (consumer["verdict"], consumer["uses"]) == ("breaking", ["GET /refunds/{id}"])
+    submit(Revision.objects.filter(integration__slug="orders-to-payments").latest("number"), ann)
+    client.force_login(ann)
+    page = BeautifulSoup(client.get(f"{PAGES}/review/", follow=True).text, "lxml")
+    box = " ".join(page.select_one("[aria-labelledby=elsewhere]").text.split())
+    assert ("uses GET /refunds/{id}" in box, "Its callers fail" in box) == (lists_operations, lists_operations)
+    assert ("lists no operations, so it may be affected" in box) != lists_operations
+    assert "Breaking" not in box
 
 
 def with_states(*names):
