@@ -129,3 +129,11 @@ def test_a_long_line_of_an_example_gets_a_box_and_keeps_its_text() -> None:
     html = highlight_code('{"data": {"id": "<b>56e27d59-56cf-4c55", "count": 1}}', "json")
     assert keep_indents(html).count('\n    <span data-indent="4">') == 1
     assert strip_tags(keep_indents(html)) == strip_tags(html)
+
+
+def test_a_served_error_without_an_action_says_so():
+    body = {"contracts": {"api": {"protocol": "rest", "errors": [{"status": "404"}]}}}
+    [block] = settings_table.build_blocks(body, body)
+    assert block.groups[-1] == settings_table.Group(
+        "Errors", (settings_table.Value("404", "action", "no action is stated"),)
+    )
