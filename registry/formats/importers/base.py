@@ -149,6 +149,8 @@ class ImportResult:
     """By slug, the names of systems as the file writes them."""
     stated_urls: frozenset[str] = frozenset()
     """The base URLs whose environment the file names. That of the others is a guess."""
+    error_notes: dict[str, str | None] = field(default_factory=dict)
+    """By pointer, the notes that people get for errors that only some operations list. They name those operations."""
     offers: tuple[Offer, ...] = ()
 
 

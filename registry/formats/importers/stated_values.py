@@ -5,6 +5,7 @@ Existing programs rely on those values, so they are only removed for people.
 
 import copy
 import json
+import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Any
@@ -18,6 +19,8 @@ from .system_guesses import ONE_SIDED_FORMATS
 
 Values = dict[str, Any]
 _DROPPED_FIELDS = (".type", ".source", ".example", ".consumer_groups")
+_ASKED_FIELD = re.compile(r"overview\.purpose|parties\[[^]]*]")
+"""The preview asks for these, so they aren't listed again as guesses."""
 UNUSED_SCHEME = "No operation requires this scheme, so the contract states no authentication."
 
 
@@ -32,6 +35,8 @@ def keep_stated_values(parsed: ImportResult) -> ImportResult:
         for row in contract.get("errors", []):
             # A description lists the provider's errors, but not what a consumer does after them.
             row.pop("action", None)
+            if error_notes := parsed.error_notes.get(f"contracts[{contract.get('name')}].errors[{row.get('status')}]"):
+                row["notes"] = error_notes
         if f"contracts[{contract.get('name')}].authentication" in guessed:
             contract.pop("authentication", None)
         has_socket = any(row.get("url", "").startswith("ws") for row in contract.get("base_urls", []))
@@ -44,13 +49,32 @@ def keep_stated_values(parsed: ImportResult) -> ImportResult:
         if f"topics[{topic.get('name')}].consumer_groups" in guessed:
             # The empty list still says that the described system reads this topic.
             topic["consumer_groups"] = []
-    notes = list(_iter_remaining_notes(parsed.understood))
+    notes = [*_iter_remaining_notes(parsed.understood), *_drop_own_readers(document, parsed.understood)]
     return replace(
         parsed,
         document=document,
         understood=tuple(note for note in notes if note.kind != "left"),
         left_out=(*parsed.left_out, *(note for note in notes if note.kind == "left")),
     )
+
+
+def _drop_own_readers(document: Values, notes: Collection[Note]) -> list[Note]:
+    """AsyncAPI 2 files list a message under both verbs to say that it is published and can be subscribed to.
+
+    That doesn't make the publisher its reader, unless the file names its consumer group.
+    """
+    unnamed_groups = {}
+    for note in notes:
+        if note.kind == "guessed" and note.path_in_source.endswith("/publish"):
+            unnamed_groups[note.target_pointer] = note
+    left_out = []
+    for event in document.get("events", []):
+        group_note = unnamed_groups.get(f"topics[{event.get('topic')}].consumer_groups")
+        if group_note and event.get("consumed_by") == [event.get("published_by")]:
+            del event["consumed_by"]
+            text = f"{event.get('name')} is listed under both publish and subscribe. It is only imported as sent."
+            left_out.append(replace(group_note, kind="left", target_pointer="", text=text))
+    return left_out
 
 
 def _list_message_names(parsed: ImportResult) -> set[str]:
@@ -74,7 +98,7 @@ def _iter_remaining_notes(notes: Collection[Note]) -> Iterator[Note]:
             yield replace(note, kind="left", text=UNUSED_SCHEME)
         elif pointer.endswith("].protocol"):
             yield replace(note, kind="left", text="Messages over HTTP: check the contract's protocol in the draft.")
-        elif not is_dropped:
+        elif not is_dropped and not _ASKED_FIELD.fullmatch(pointer):
             yield note
 
 

@@ -1,9 +1,10 @@
 """Converts the error responses of OpenAPI to the error table: the code, the action, and the provider's description."""
 
 import re
-from collections import Counter
 from collections.abc import Iterator
 from typing import Any
+
+from registry.design.record.base import MAX_LINE_LENGTH
 
 from ..base import Path
 from ..coercion import as_dict, as_list, as_text, to_line
@@ -23,6 +24,8 @@ ACTIONS = {
     "503": "fail_fast",
 }
 CODE_FIELDS = ("code", "errorCode", "error_code", "error")
+MAX_NAMED_OPERATIONS = 2
+RETRY_NOTE = "Retry-After says how long to wait."
 
 
 class ErrorResponses:
@@ -33,7 +36,8 @@ class ErrorResponses:
         self.credential = credential
         self.schemas = schemas
         self.report = report
-        self.meanings: dict[str, Counter[str]] = {}
+        self.meanings: dict[str, dict[str, list[str]]] = {}
+        """By status and description, the operations that give it."""
         self.paths: dict[str, Path] = {}
         self.bodies: dict[str, list[dict[str, Any]]] = {}
         self.with_retry_after: set[str] = set()
@@ -41,9 +45,10 @@ class ErrorResponses:
         self.body_path: Path = ()
         """The first error response with a body."""
 
-    def add(self, status: str, response: dict[str, Any], path: Path) -> None:
+    def add(self, status: str, response: dict[str, Any], path: Path, operation: str) -> None:
         self.paths.setdefault(status, path)
-        self.meanings.setdefault(status, Counter())[to_line(response.get("description")) or ""] += 1
+        meaning = to_line(response.get("description")) or ""
+        self.meanings.setdefault(status, {}).setdefault(meaning, []).append(operation)
         if any(as_text(header).lower() == "retry-after" for header in as_dict(response.get("headers"))):
             self.with_retry_after.add(status)
         media = next(iter(as_dict(response.get("content")).values()), None)
@@ -78,7 +83,7 @@ class ErrorResponses:
             examples.append(field.get("example"))
         return set(filter(None, map(_to_error_code, stated))), set(filter(None, map(_to_error_code, examples)))
 
-    def iter_rows(self) -> Iterator[dict[str, Any]]:
+    def iter_rows(self, operation_count: int) -> Iterator[dict[str, Any]]:
         """Yield the rows of the error table, with the usual action for each status."""
         if self.body_path:
             self.report.note_skipped(self.body_path, "The bodies of errors and their examples stay in the file.")
@@ -86,8 +91,13 @@ class ErrorResponses:
         for status in sorted(self.paths):
             target = f"{self.at}.errors[{status}]"
             self.report.note_guessed(self.paths[status], target, f"{status}: the usual action for this status.")
-            _, meaning = max((count, text) for text, count in self.meanings[status].items())
-            notes = self._build_notes(status, meaning)
+            if len(self.meanings[status]) > 1:
+                notes = self._build_notes_by_operation(status)
+            else:
+                [(meaning, operations)] = self.meanings[status].items()
+                notes = self._build_notes(status, meaning)
+                if meaning and len(operations) < operation_count:
+                    self.report.error_notes[target] = self._build_notes_by_operation(status)
             yield {"status": status, "code": codes.get(status), "action": self._choose_action(status), "notes": notes}
         for status in ("4xx", "5xx"):
             if self.default_path and status not in self.paths:
@@ -103,8 +113,24 @@ class ErrorResponses:
             return "alert_and_stop"
         return ACTIONS.get(status) or ("fix_request" if status.startswith("4") else "retry_with_backoff")
 
+    def _build_notes_by_operation(self, status: str) -> str | None:
+        """Name the operations of each description, because the row applies to the whole contract."""
+        phrases = []
+        for meaning, operations in self.meanings[status].items():
+            owners = ", ".join(operations) if len(operations) <= MAX_NAMED_OPERATIONS else "some operations"
+            if meaning:
+                phrases.append(f"{meaning.rstrip('.')} ({owners})")
+        meanings = "; ".join(phrases)
+        if len(meanings) + len(RETRY_NOTE) + len(". ") <= MAX_LINE_LENGTH:
+            return self._build_notes(status, meanings)
+        if len(self.meanings[status]) > 1:
+            note = f"The operations describe {status} differently, which is too long for its row. It stays in the file."
+            self.report.note_left_out(self.paths[status], note)
+            return self._build_notes(status, "")
+        return self._build_notes(status, f"Only for some operations: {next(iter(self.meanings[status]))}")
+
     def _build_notes(self, status: str, meaning: str) -> str | None:
-        retry_note = "Retry-After says how long to wait." if status in self.with_retry_after else ""
+        retry_note = RETRY_NOTE if status in self.with_retry_after else ""
         if meaning and retry_note:
             return to_line(f"{meaning.rstrip('.')}. {retry_note}")
         return to_line(meaning or retry_note)

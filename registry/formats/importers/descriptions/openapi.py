@@ -208,7 +208,7 @@ class _ContractReader:
             "authentication": self.credential,
             "base_urls": list(read_base_urls(self.root, self.selected, self.at, self.report)),
             "operations": list(self.iter_operations()),
-            "errors": list(self.failures.iter_rows()),
+            "errors": list(self.failures.iter_rows(len(self.selected[:MAX_LIST_LENGTH]))),
             "policy": self.read_policy(),
         }
         return self.add_idempotency(contract)
@@ -268,7 +268,7 @@ class _ContractReader:
         fields["summary"] = to_line(operation.get("summary")) or to_line(operation.get("description"))
         fields["headers"] = list(self._read_headers(path, parameters))
         fields |= self._read_request(path, operation)
-        fields["responses"] = list(self._read_responses(path, operation))
+        fields["responses"] = list(self._read_responses(path, operation, f"{verb.upper()} {label}"))
         self.report.note_taken(path, f"{self.at}.operations[{name}]", f"{verb.upper()} {label[:200]}")
         if source_operation.name and operation.get("callbacks"):
             note = "Callbacks of a webhook or callback are not imported: add them yourself."
@@ -400,7 +400,7 @@ class _ContractReader:
         media_type, schema, example = self._read_content(as_dict(body), body_path)
         return {"request_media_type": media_type, "request_schema": schema, "request_example": example}
 
-    def _read_responses(self, path: Path, operation: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    def _read_responses(self, path: Path, operation: dict[str, Any], label: str) -> Iterator[dict[str, Any]]:
         responses = self.schemas.follow(operation.get("responses"), (*path, "responses"))[0]
         for status, raw in as_dict(responses).items():
             status_path: Path = (*path, "responses", status)
@@ -409,7 +409,7 @@ class _ContractReader:
             if has_body and status.startswith(("4", "5", "default")):
                 self.failures.body_path = self.failures.body_path or status_path
             if re.fullmatch("[45](?:[0-9]{2}|[xX]{2})", status):
-                self.failures.add(status.lower(), as_dict(response), status_path)
+                self.failures.add(status.lower(), as_dict(response), status_path, label)
             elif status == "default":
                 self.failures.default_path = self.failures.default_path or status_path
             elif status in ("204", "304") and has_body:

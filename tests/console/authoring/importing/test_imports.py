@@ -157,8 +157,8 @@ def test_preview_lists_imported_and_skipped_lines(browser: Client) -> None:
     page = upload_file(browser, read_sample("orders.openapi.yaml"), "orders.yaml")
     sections = {summary.section: (summary.names, len(summary.guesses)) for summary in page.context["understood"]}
     assert sections == {
-        "overview": (("Type", "Purpose"), 1),
-        "parties": (("order-service",), 1),
+        "overview": (("Type", "Purpose"), 0),
+        "parties": (("order-service",), 0),
         "contracts": (("orders-api",), 0),
         "monitoring": (("Tracing",), 0),
     }

@@ -10,6 +10,7 @@ KEYS = ("name", "system", "status", "operation", "url")
 API_GUESSES = {
     "contracts.*.base_urls.*.environment": "The environment of a base URL is guessed",
     "contracts.*.errors.*.action": "Each error gets its usual action",
+    "contracts.*.errors.*.notes": "If only some operations list an error",
     "contracts.*.authentication.": "If no operation requires credentials",
     "contracts.*.protocol": "Messages over HTTP become a WebSocket contract",
     "events.*.type": "each event gets a CloudEvents type and source",
