@@ -206,7 +206,7 @@ def _check_new_values(request: PageRequest, change_set: ChangeSet, *, is_asked_f
     texts = _save_form(request, change_set)
     answers = {}
     if change_set.submits_drafts:
-        answers = blanks.read_entry_answers(change_set.entries.all(), request.POST)
+        answers = blanks.read_entry_answers(change_set.entries.all(), PreviewForm(request.POST).collect_prefixed(""))
     if answers:
         previews.fill_blanks(change_set, answers, by=get_user(request))
     elif texts or is_asked_for:
@@ -338,6 +338,6 @@ def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainE
     template = "console/change_sets/preview.html"
     if change_set.submits_drafts:
         template = "console/change_sets/drafts.html"
-        context |= blanks.build_context((row.entry for row in rows), request.POST)
+        context |= blanks.build_context((row.entry for row in rows), PreviewForm(request.POST).collect_prefixed(""))
         context["rows"] = sorted(rows, key=lambda row: not row.entry.obstacle)
     return render(request, template, context, status=get_status(refusal) if refusal else 200)

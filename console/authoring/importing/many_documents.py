@@ -16,6 +16,7 @@ from console.authoring.importing import imports
 from console.change_sets import blanks
 from console.change_sets.blanks import Blank, TeamBlank
 from console.current_user import get_user
+from console.forms.action_forms import ActionForm
 from console.forms.uploads import read_files
 from console.lists.listings import clean_param, format_keys
 from console.requests import PageRequest
@@ -117,7 +118,7 @@ def _find_batch(request: PageRequest, key: uuid.UUID) -> Batch | None:
 
 
 def _read_typed(request: PageRequest) -> dict[str, str]:
-    sent = request.GET.dict() | request.POST.dict()
+    sent = request.GET.dict() | ActionForm(request.POST).collect_prefixed("")
     return {name: clean_param(str(text), MAX_TYPED_LENGTH) for name, text in sent.items()}
 
 

@@ -187,7 +187,7 @@ def test_a_review_returns_with_its_comments_and_signers_see_what_changed(ann, be
         page = sign_in(cora).get(address)
         assert page.context["view"].before == first_round.record
         assert "Is this enough?" in text(page)
-    assert "has been replaced" in text(sign_in(cora).get(f"{BASE}review/?version={first_round.version}"))
+    assert "was submitted again" in text(sign_in(cora).get(f"{BASE}review/?version={first_round.version}"))
     assert PendingComment.objects.get().revision == review.revision
     assert not any(offer.carries for offer in permissions.list_role_offers(cora, review))
 

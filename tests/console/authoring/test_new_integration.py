@@ -50,8 +50,8 @@ def test_copy_source_is_a_text_field_with_many_integrations(
     ("typed", "problem"),
     [
         ({"name": "", "slug": ""}, "Consumer: Is missing"),
-        ({"name": "X", "slug": "Not Plain"}, "Slug: Is not a valid name"),
-        ({"name": "X", "slug": "new"}, "Slug: Is reserved"),
+        ({"name": "X", "slug": "Not Plain"}, "Short name: Is not a valid name"),
+        ({"name": "X", "slug": "new"}, "Short name: Is reserved"),
         ({"name": "X", "slug": "orders-to-payments"}, "is taken"),
         ({"name": "X", "slug": "x", "copy": "gone"}, "No longer exists"),
         ({"name": "X\x07", "slug": "x"}, "Contains a character that cannot be displayed"),

@@ -29,7 +29,8 @@ def test_unread_text_is_quoted_instead_of_overruled(catalog, client, ann):
     assert "policy" not in Revision.objects.get().document["contracts"][0]
     assert "says: “A refund goes out once.”" in draft
     assert "says: “A refund goes out once.”" in submit
-    assert "connect 1 s, read 5 s and total 1 min" in submit
+    assert '<details class="fold" id="could-add" open>' in submit
+    assert "Without a number here, each service decides." in draft
 
 
 @pytest.mark.slow
