@@ -18,6 +18,8 @@ class Question:
     options: Mapping[str, str]
     answer: str
     samples: list[str] = field(default_factory=list)
+    obstacle: str = ""
+    """Why the answer has no effect."""
 
 
 @dataclass(slots=True)
@@ -43,7 +45,7 @@ class Assignments:
         """Return the answer, or `default` without one. `scope` identifies a column, whatever its heading is."""
         if self.answers is None:
             return default
-        key = hashlib.sha256(ascii((subject, scope or text.casefold())).encode()).hexdigest()[:12]
+        key = _compute_key(subject, scope or text.casefold())
         answer = self.answers.get(key, default)
         if answer not in options:
             answer = default
@@ -52,3 +54,11 @@ class Assignments:
             texts = [*question.samples, *filter(None, samples)]
             question.samples = list(dict.fromkeys(texts))[:MAX_SAMPLES]
         return answer
+
+    def reject_meaning(self, scope: str, obstacle: str) -> None:
+        if question := self.questions.get(_compute_key(COLUMN, scope)):
+            question.obstacle = obstacle
+
+
+def _compute_key(subject: str, scope: str) -> str:
+    return hashlib.sha256(ascii((subject, scope)).encode()).hexdigest()[:12]

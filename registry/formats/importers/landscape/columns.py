@@ -44,7 +44,10 @@ def map_columns(
             continue
         elif can_ask or "protocol" in supported:
             columns[f"{NOTE}{index}:{heading}"] = index
-            if name != NOTE or not can_ask:
+            if can_ask and name != NOTE:
+                obstacle = _explain_misfit(name, header, columns, supported)
+                landscape.assignments.reject_meaning(f"{place} {index}", obstacle)
+            elif not can_ask:
                 landscape.note(place, f"The column “{to_line(heading, 60)}” fills no field, and is kept as a note.")
         else:
             landscape.note(place, f"The column “{to_line(heading, 60)}” is not imported.")
@@ -53,11 +56,26 @@ def map_columns(
     return columns
 
 
+def _explain_misfit(meaning: str, header: list[str], columns: dict[str, int], supported: dict[str, str]) -> str:
+    if meaning in columns:
+        return f"the column “{to_line(header[columns[meaning]], 60)}” has this meaning already."
+    if "system" in supported:
+        return "this is for integrations, and the table lists systems."
+    first, second = PAIRS[0] if "consumer" in supported else PAIRS[1]
+    if meaning in SIDES:
+        return f"the table has its two sides already, as {first} and {second}."
+    if meaning.endswith("team"):
+        return f"choose {supported[f'{first} team']} or {supported[f'{second} team']}."
+    return "this is for a list of systems, and the table lists integrations."
+
+
 def _list_supported(meanings: Sequence[str], landscape: Landscape) -> dict[str, str]:
     """Return the meanings that fit this kind of table with their labels, or nothing if its kind is unknown."""
     for pair in PAIRS:
         if set(pair) <= set(meanings):
-            return _label((*pair, *(f"{side} team" for side in pair), *INTEGRATION_COLUMNS), "integration", landscape)
+            owners = (*pair, *PAIRS[0]) if landscape.assignments.can_ask else pair
+            teams = [f"{side} team" for side in owners]
+            return _label((*pair, *teams, *INTEGRATION_COLUMNS), "integration", landscape)
     if "system" in meanings or ("name" in meanings and {"protocol", *SIDES}.isdisjoint(meanings)):
         return _label(SYSTEM_COLUMNS, "system", landscape)
     return {}

@@ -225,6 +225,8 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
     if missing := [side for side in sides if not row[side].strip(",; \n")]:
         landscape.note(place, f"This row has no {missing[0]}, and is not imported.")
         return
+    if "source" in row:
+        _give_teams_to_sides(row, sides if consumer_side else None, place, landscape)
     consumers, providers = (_add_systems(row[side], row[f"{side} team"], place, landscape) for side in sides)
     if set(consumers) & set(providers):
         landscape.note(place, "This row has the same system on both sides, and is not imported.")
@@ -274,6 +276,20 @@ def _add_integration(row: Row, place: FilePosition, landscape: Landscape) -> Non
         del topic["producer"]
     if row["topic"] and topic not in integration.document.setdefault("topics", []):
         integration.document["topics"].append(topic)
+
+
+def _give_teams_to_sides(row: Row, sides: tuple[str, str] | None, place: FilePosition, landscape: Landscape) -> None:
+    """`sides` are the columns of this row's consumer and provider, if they are known."""
+    for index, role in enumerate(PAIRS[0]):
+        team = row[f"{role} team"]
+        if not team:
+            continue
+        if sides and row[f"{sides[index]} team"] in ("", team):
+            row[f"{sides[index]} team"] = team
+            continue
+        row[f"{NOTE}:{role.capitalize()} team"] = team
+        reason = "has two teams" if sides else "isn't known"
+        landscape.note(place, f"The {role} of this row {reason}, so its team is kept as a note.")
 
 
 def _keep_unused_cells(row: Row, integration: NewIntegration, custom_values: Any, landscape: Landscape) -> None:

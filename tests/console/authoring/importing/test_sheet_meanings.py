@@ -1,0 +1,52 @@
+"""Each meaning that is offered for a column takes effect, or says why not beside the choice."""
+
+import pytest
+from bs4 import BeautifulSoup
+
+from registry.models import Integration
+from tests.console.authoring.importing.sheet_previews import assign, upload
+
+FLOWS = """Name,Source,Target,Protocol,Owner
+Postings,Core,Ledger,file,Finance
+Balances,Mobile,Accounts,REST,Channels
+Mystery,Cards,Vault,pigeon,Security
+"""
+
+
+@pytest.mark.parametrize(
+    ("meaning", "teams"),
+    [
+        ("provider team", {"core": "finance", "accounts": "channels"}),
+        ("consumer team", {"ledger": "finance", "mobile": "channels"}),
+    ],
+)
+def test_a_team_follows_the_role_of_source_and_target(client, ann, meaning, teams):
+    url = upload(client, ann, FLOWS)
+    answers = assign(client.get(url), {"Owner": meaning})
+
+    assert "its team is kept as a note" in client.post(url, answers | {"refresh": "1"}).text
+    client.post(url, answers)
+
+    records = {integration.slug: integration.current.record for integration in Integration.objects.all()}
+    parties = [party for record in records.values() for party in record.parties]
+    assert {party.system: party.team for party in parties if party.team} == teams
+    assert "Security" in records["mystery"].notes[0].text
+
+
+@pytest.mark.parametrize("sides", ["Source,Target", "Consumer,Provider"])
+def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
+    url = upload(client, ann, f"{sides},Protocol,Extra\nShop,Ledger,REST,High\n")
+    first_page = client.get(url)
+    [name] = assign(first_page, {"Extra": ""})
+    options = BeautifulSoup(first_page.text, "html.parser").select(f'[name="{name}"] > option')
+    ignored = []
+    for meaning in {option["value"] for option in options} - {"note:", "skip"}:
+        response = client.post(url, {name: meaning, "refresh": "1"})
+        [new] = response.context["plan"].landscape.integrations.values()
+        page = BeautifulSoup(response.text, "html.parser")
+        beside = page.find(id=page.select_one(f'[name="{name}"]')["aria-describedby"]).text
+        if ("Extra: High" in str(new.document)) != ("Kept as a note" in beside):
+            ignored.append(meaning)
+
+    assert len(options) > 15
+    assert ignored == []
