@@ -6,7 +6,10 @@ from console.comparisons.comparison import Comparison
 from registry.delivery.document import extract_served_part
 from registry.delivery.overrides import apply_patch
 from registry.design.record import DesignRecord
-from registry.models import Release
+from registry.document.comparing.change_list import ListedChange, list_changes
+from registry.document.document_view import DocumentView
+from registry.models import Release, Revision
+from registry.services.authoring.verdicts import judge_draft
 from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.state import (
     Action,
@@ -51,6 +54,12 @@ def compare_plan(plan: Plan) -> Difference:
         before = replace(before, override=None, patch=None)
         after = replace(before, revision=plan.revision)
     return compare_releases(_to_release(before) if before.revision else None, _to_release(after))
+
+
+def list_risky_changes(old: Revision, new: Revision) -> list[ListedChange]:
+    """Return what breaks or can't be compared. Settings hold neither layouts nor schemas, so they don't show it."""
+    view = DocumentView(new.record, old.record, judge_draft(old, new))
+    return [change for change in list_changes(view) if change.effects]
 
 
 def _to_release(current: EnvironmentState) -> Release:

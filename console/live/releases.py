@@ -21,7 +21,7 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.lists.listings import clean_param
-from console.live.release_comparison import Difference, build_sides, compare_plan
+from console.live.release_comparison import Difference, build_sides, compare_plan, list_risky_changes
 from console.requests import PageRequest, View
 from registry.access import permissions
 from registry.design.record.findings import Problem
@@ -267,6 +267,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
             return subject.redirect_to_live(integration, environment)
     action = Action.ROLL_BACK_ROLLOUT if rollout else Action.ROLL_BACK
     [plan] = make_plans([(state, Step(action=action, environment=environment, revision=target.revision))])
+    withdrawn = rollout.revision if rollout else current.revision
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
         "target": target,
@@ -274,7 +275,8 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         "plan": plan,
         "plan_notes": list_notes(plan) + describe_fellow_records(plan),
         "stops_rollout": rollout is not None,
-        "withdrawn": rollout.revision if rollout else current.revision,
+        "withdrawn": withdrawn,
+        "listed_changes": list_risky_changes(withdrawn, target.revision) if withdrawn else [],
         "reason": typed["reason"],
         "problem": problem,
         **_build_diff_context(compare_plan(plan)),

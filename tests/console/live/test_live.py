@@ -151,6 +151,15 @@ def test_rollback_shows_the_values_that_an_override_hides(second, zoe, oncall, a
 
 
 @pytest.mark.slow
+def test_rollback_shows_what_breaks_outside_the_settings(approved, ann, zoe, sign) -> None:
+    operations = approved.in_force.document["contracts"][0]["operations"]
+    approve_next(approved, ann, sign, None, operations=[*operations, {"method": "GET", "path": "/refunds"}])
+    page = text(sign_in(zoe).get(f"{LIVE}roll-back/?environment=staging&to=1"))
+    design_changes, _, _ = page.partition("What changes in the design")[2].partition("What changes for services")
+    assert "Breaking" in design_changes and "GET /refunds" in design_changes
+
+
+@pytest.mark.slow
 def test_rollback_requires_a_reason(second: Revision, zoe: Person, approved: Integration) -> None:
     client = sign_in(zoe)
     address = f"{LIVE}roll-back/?environment=staging&to=1"
