@@ -43,6 +43,8 @@ def build_preview(timing: Timing, now: datetime) -> Preview:
         preview.remarks = _list_remarks(timetable, timetable.list_runs(now, now + 7 * due_times.DAY))
     elif timing.deadline and timing.schedule:
         preview.remarks = [f"Late files won't be noticed. {timetable.obstacle or due_times.NO_FURTHER_RUN}."]
+    if calendar := timetable.schedule.calendar:
+        preview.remarks.append(f"Holidays: {business_days.describe_calendar(calendar)}.")
     return preview
 
 
@@ -62,8 +64,7 @@ def _list_remarks(timetable: Timetable, runs: list[Run]) -> list[str]:
         remarks.append("Several runs have the same name, and a dated name counts once.")
     if not timing.date_in_name and files.has_date(timing.file_pattern):
         remarks.append("Any new file counts, whatever date its name has.")
-    if calendar:
-        remarks.append(f"Holidays: {business_days.describe_calendar(calendar)}.")
-    elif timetable.schedule.skips_holidays or (timetable.rule.shift and timetable.rule.shift.unit != "day"):
+    counts_business_days = timetable.rule.shift and timetable.rule.shift.unit != "day"
+    if not calendar and (timetable.schedule.skips_holidays or counts_business_days):
         remarks.append("Without a holiday calendar, business days are Monday to Friday.")
     return remarks

@@ -51,7 +51,12 @@ def describe_calendar(calendar: str) -> str:
 
     country, _, region = calendar.partition("-")
     class_name = next(name for name, code, *_ in (FINANCIAL | COUNTRIES).values() if code == country)
-    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", class_name) + (f", {region}" if region else "")
+    name = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", class_name)
+    if region:
+        return f"{name}, {region}"
+    # Georgia and CA are also states of the US.
+    is_country = any(code == country for _, code, *_ in COUNTRIES.values())
+    return f"{name}, the country" if is_country else name
 
 
 @lru_cache(maxsize=256)

@@ -13,9 +13,10 @@ from pydantic_core import PydanticCustomError
 from registry.design.definitions import business_days, due_times, files, schedules
 from registry.design.definitions.due_times import Obstacle, Timing
 from registry.design.definitions.timing_questions import list_questions
-from registry.design.record import DesignRecord, documents
+from registry.design.record import DesignRecord
 from registry.design.record.deadlines import parse_deadline
 from registry.design.rules import check
+from registry.document.next_runs import build_preview
 
 TODAY = date(2027, 1, 1)
 YEAR = [TODAY + timedelta(days=count) for count in range(365)]
@@ -93,7 +94,8 @@ def test_holidays_are_offered_for_a_daily_file_and_questioned_for_a_monthly_one(
 )
 def test_a_number_beside_the_last_business_day_is_asked_about(text, numbers):
     last_days = DAYS["last weekday of the month"]
-    counts, counted_days = Counter(), set()
+    counts: Counter[int] = Counter()
+    counted_days = set()
     for day in WEEKDAYS:
         counts[day.month] += 1
         if counts[day.month] in numbers:
@@ -132,17 +134,17 @@ def test_the_form_of_aws_means_the_same_without_its_brackets(time, days):
 def test_a_refused_deadline_names_its_real_cause(form, zone):
     with pytest.raises(PydanticCustomError) as refusal:
         parse_deadline(form.format(zone))
-    unread_words = re.search("“(.*)”", refusal.value.message())[1]
+    [unread_words] = re.findall("“(.*)”", refusal.value.message())
     assert unread_words in form.lower()
-    assert "Do you mean" not in refusal.value.context["fix"]
+    assert "Do you mean" not in str(refusal.value.context)
 
 
 @pytest.mark.parametrize("text", ["4:00 EST", "03:00 AEST", "EOD UTC", "noon CET on the next day"])
 def test_a_suggested_deadline_is_accepted(text):
     with pytest.raises(PydanticCustomError) as refusal:
         parse_deadline(text)
-    suggestions = re.fullmatch(r"Do you mean (.*)\?", refusal.value.context["fix"])[1].split(" or ")
-    assert all(parse_deadline(suggestion).zone for suggestion in suggestions)
+    [suggestions] = re.findall(r"Do you mean (.*)\?", str(refusal.value.context))
+    assert all(parse_deadline(suggestion).zone for suggestion in suggestions.split(" or "))
 
 
 @pytest.mark.slow
@@ -175,11 +177,9 @@ def test_the_region_is_asked_for_wherever_regions_differ():
 def test_a_counter_that_would_be_taken_literally_gets_a_hint(pattern, example):
     [finding] = find_findings("file-pattern-counter", file_pattern=pattern)
     [(pointer, repaired)] = finding.repair.values
-    record = documents.replace_value(build_record(file_pattern=pattern), pointer, repaired)
+    assert pointer.endswith("definition.file_pattern")
     assert finding.severity == "hint"
-    assert (
-        files.list_examples(record.contracts[0].definition.file_pattern, datetime(2027, 1, 1, tzinfo=UTC))[0] == example
-    )
+    assert files.list_examples(repaired, datetime(2027, 1, 1, tzinfo=UTC))[0] == example
 
 
 @pytest.mark.parametrize("pattern", ["ANNUAL_YYYYMMDD.txt", "run-{nnn}.csv", "INN.csv"])
@@ -194,3 +194,13 @@ def test_other_letters_are_no_counter(pattern):
 def test_an_uneven_step_is_described_by_its_times(text, times):
     words = schedules.read(text).words
     assert set(times) <= set(re.findall(r"\d+", words)) and not re.search(r"(?i)every \d", words)
+
+
+@pytest.mark.parametrize("deadline", ["", "18:00 UTC"])
+@pytest.mark.parametrize(
+    ("typed", "name"),
+    [("Georgia", "Georgia, the country"), ("CA", "Canada, the country"), ("US-GA", "United States, GA")],
+)
+def test_the_runs_name_the_calendar_that_was_read(typed, name, deadline):
+    timing = Timing("1st business day of the month 09:00 America/New_York", deadline, typed)
+    assert f"Holidays: {name}." in build_preview(timing, datetime(2027, 1, 1, tzinfo=UTC)).remarks
