@@ -64,7 +64,8 @@ def _list_worst_cases(contract: Contract, environment_names: dict[str, str]) -> 
     if not contract.traits.is_call or has_only_streams(contract):
         return ()
     common = describe_worst_case(contract)
-    sentences = [f"Worst case: {common}."]
+    # Without signed retries, a service may keep its own, so no number of attempts is known.
+    sentences = ["No retries are stated." if contract.policy.retry.max_retries is None else f"Worst case: {common}."]
     for environment in filter(None, (own.environment for own in contract.policy.environments)):
         own_contract = contract.model_copy(update={"policy": contract.policy.for_environment(environment)})
         if (own_case := describe_worst_case(own_contract)) != common:

@@ -279,6 +279,8 @@ def _build_timeline(contract: Contract, calls: _Calls) -> Timeline | None:
     elif longest_ms > length_ms:
         sentence += " without an answer. A slow answer can last until the total timeout"
     sentence += f".{reason or _describe_load(calls)}"
+    if policy.retry.max_retries is None:
+        sentence += " No retries are stated, so a service may have its own."
     return Timeline(calls.name, segments, policy.timeouts.total_ms, sentence, attempts, longest_ms)
 
 

@@ -170,12 +170,12 @@ def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora
     assert document["overview"]["purpose"] in opening
 
 
-def test_without_a_timeout_the_worst_case_has_no_limit(draft, ann, cora):
+def test_without_stated_retries_no_worst_case_is_claimed(draft, ann, cora):
     document = landscape.build_document()
     del document["contracts"][0]["policy"]
     submit(document, ann)
     page = parse(sign_in(cora).get(REVIEW).content)
-    assert "Worst case: 1 attempt, and no total timeout is signed." in read_text(page.select_one(".connections"))
+    assert read_text(page.select_one(".connections")).endswith("No retries are stated.")
     [line] = page.select("[data-could-add]")
     assert "Overview: Impact if down · " in read_text(line)
     assert read_text(page).count("Could add") == 1
