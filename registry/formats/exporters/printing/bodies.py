@@ -21,6 +21,8 @@ MAX_WHOLE_LENGTH = 100_000
 """Schemas and examples with more characters in all would fill hundreds of pages."""
 MAX_EXAMPLE_LINES = 25
 MAX_DESCRIPTION_LENGTH = 160
+MIN_SENTENCE_WORDS = 2
+"""An opening such as "REQUIRED." says nothing without the next sentence."""
 _SENTENCE_END = re.compile(r"(?<!e\.g)(?<!i\.e)\.\s+(?=[A-Z*>-])|\n\s*\n")
 _MARKDOWN = re.compile(r"\[([^\[\]]*)\]\([^()]*\)|\*\*|`")
 
@@ -81,7 +83,9 @@ class BodyWriter:
         """In a long document, return only the first sentence, without Markdown."""
         if not self.may_shorten:
             return description.strip()
-        first, *others = _SENTENCE_END.split(description.strip()[:2_000], maxsplit=1)
+        first, *others = _SENTENCE_END.split(description.strip()[:2_000], maxsplit=2)
+        if others and len(first.split()) < MIN_SENTENCE_WORDS:
+            first = f"{first.rstrip('.')}. {others.pop(0)}"
         text = " ".join(_MARKDOWN.sub(lambda match: match[1] or "", first).split()).rstrip(".")
         self.is_shortened |= bool(others) or len(text) > MAX_DESCRIPTION_LENGTH
         if len(text) > MAX_DESCRIPTION_LENGTH:
