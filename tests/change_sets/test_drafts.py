@@ -31,7 +31,8 @@ def choose(person, *slugs, **fields):
 
 
 def read_row(page, name):
-    return BeautifulSoup(page.content, "lxml").find("a", string=name).find_parent("tr")
+    links = BeautifulSoup(page.content, "lxml").select("tr a")
+    return next(link for link in links if link.text == name).find_parent("tr")
 
 
 def use_checklist():

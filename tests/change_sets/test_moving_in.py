@@ -32,7 +32,7 @@ class Visitor:
 
     def press(self, label, fields):
         button = next(button for button in self.html.select("main button") if label in button.text)
-        url = button.get("formaction") or button.find_parent("form").get("action", "")
+        url = button.get("formaction") or button.find_parents("form")[0].get("action", "")
         self.send(fields | ({button["name"]: button["value"]} if button.get("name") else {}), url)
 
     def _show(self, page):
@@ -41,7 +41,7 @@ class Visitor:
             page = self.browser.get(page.request["PATH_INFO"])
         assert page.status_code == 200, text(page)
         self.page, self.html = page, BeautifulSoup(page.content, "lxml")
-        self.screens.append(self.html.h1.text.strip())
+        self.screens.append(self.html.select("h1")[0].text.strip())
 
 
 def test_fifty_pages_and_a_sheet_are_approved_in_fifteen_screens():
@@ -51,7 +51,7 @@ def test_fifty_pages_and_a_sheet_are_approved_in_fifteen_screens():
     organisation.set_up(
         name="Co", own_name=author.name, environments=environments, review_mode="one_approver", by=author
     )
-    screens = []
+    screens: list[str] = []
     ada = Visitor(author, screens)
 
     ada.open("/landscape/import/")

@@ -26,7 +26,7 @@ def write_graphql(numbers):
 
 
 def write_asyncapi(numbers):
-    channels = {f"op{number}": {} for number in numbers}
+    channels: dict[str, object] = {f"op{number}": {} for number in numbers}
     return json.dumps({"asyncapi": "2.6.0", "info": {"title": "Slots"}, "channels": channels})
 
 
@@ -71,7 +71,7 @@ def test_only_what_is_ticked_is_imported_and_the_next_file_keeps_the_choice(cata
 def test_a_file_that_is_too_large_is_never_cut_off(catalog, ann, name):
     browser = sign_in(ann)
     page = upload_file(browser, FORMATS[name](range(230)), name)
-    for ticks in ([], list_boxes(page)[:201]):
+    for ticks in (list_boxes(page)[:count] for count in (0, 201)):
         refused = confirm(browser, page, ticks)
         assert "Nothing was saved. Tick what this integration uses" in text(refused)
         assert list_boxes(refused, "[checked]") == ticks

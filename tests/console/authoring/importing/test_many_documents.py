@@ -45,11 +45,11 @@ def press(browser, page, button="create", **typed):
 
 def read_rows(page):
     rows = BeautifulSoup(page.content, "lxml").select(".set-documents tbody tr")
-    return {row.th.text.strip(): " ".join(row.td.text.split()) for row in rows}
+    return {row.select("th")[0].text.strip(): " ".join(row.select("td")[0].text.split()) for row in rows}
 
 
 def load_record(name):
-    return Integration.objects.get(name=name).current.record
+    return Integration.objects.get(name=name).revisions.latest("number").record
 
 
 def test_the_table_has_only_what_the_documents_state(ann):
@@ -101,8 +101,8 @@ def test_the_old_version_status_and_approvals_are_a_note_and_no_signature(ann, i
         browser.post(page.request["PATH_INFO"], {"create": "1", "name": "Interface 000"})
     else:
         press(browser, upload(browser, write_page(0), write_page(1)), team="Checkout")
-    draft = Integration.objects.get(name="Interface 000").current
-    notes = " ".join(note.text for note in draft.record.notes if "Original document" in str(note.title))
+    draft = Integration.objects.get(name="Interface 000").revisions.get()
+    notes = " ".join(str(note.text) for note in draft.record.notes if "Original document" in str(note.title))
     assert all(words in notes for words in ("1.3", "Approved", "Ines Old", "Otto Former"))
     assert (draft.version, draft.state, Review.objects.count(), SignOff.objects.count()) == ("0.1", "draft", 0, 0)
 
@@ -150,7 +150,7 @@ def test_each_row_gets_its_own_outcome_and_keeps_what_was_typed(ann):
     assert "take-6" not in form(refused, "documents")
     typed = {"name-0": "Free", "name-2": "Other twin", "name-7": "Ninth", "consumer-4": "Order Service"}
     assert "6 drafts from 11 files" in text(press(browser, refused, **typed, **{"team-of-stranger": "Payments"}))
-    assert System.objects.get(slug="stranger").team.slug == "payments"
+    assert System.objects.filter(slug="stranger", team__slug="payments").exists()
 
 
 def test_a_second_press_creates_nothing_more(ann):
@@ -209,7 +209,9 @@ def test_the_services_check_the_rights_themselves(ann, zoe):
     files = [write_page(0), write_page(3)]
     with pytest.raises(NotAllowed):
         document_batches.store(files, by=zoe)
-    batch = document_batches.Batch(document_batches.store(files, by=ann))
+    stored = document_batches.store(files, by=ann)
+    assert stored
+    batch = document_batches.Batch(stored)
     systems = {"consumer": "order-service", "provider": "payment-service"}
     row = document_drafts.Row(path="page-000.md", name="One", systems=systems, answers=Essentials())
     with pytest.raises(NotAllowed):
@@ -221,7 +223,7 @@ def test_a_further_party_keeps_the_team_that_the_document_states(ann):
     content = content.replace(b"| Provider (server)", b"| Broker | ESB | Platform | |\n| Provider (server)")
     browser = sign_in(ann)
     press(browser, upload(browser, (name, content), write_page(2)), team="Checkout")
-    assert System.objects.get(slug="esb").team.slug == "platform"
+    assert System.objects.filter(slug="esb", team__slug="platform").exists()
 
 
 def test_a_table_that_was_read_needs_no_query_for_each_row(ann):

@@ -130,7 +130,7 @@ def test_rows_that_become_one_integration_are_named_and_lose_no_cell(client, ann
     meanings = {heading: meaning for heading, meaning in MEANINGS.items() if heading in cells}
     preview, _ = import_sheet(client, ann, write_sheet(*rows), meanings)
     integration = Integration.objects.get()
-    stored = f"{integration.slug} {integration.name} {integration.current.document}"
+    stored = f"{integration.slug} {integration.name} {integration.revisions.get().document}"
     assert [cell for pair in cells.values() for cell in pair if cell not in stored] == []
     assert "2 rows in one: line 2, line 3" in read_text(preview.select_one("details[open]#integrations"))
 

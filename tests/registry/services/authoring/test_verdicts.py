@@ -265,7 +265,7 @@ def test_only_an_integration_that_lists_an_operation_is_said_to_use_it(
     submit(Revision.objects.filter(integration__slug="orders-to-payments").latest("number"), ann)
     client.force_login(ann)
     page = BeautifulSoup(client.get(f"{PAGES}/review/", follow=True).text, "lxml")
-    box = " ".join(page.select_one("[aria-labelledby=elsewhere]").text.split())
+    box = " ".join(page.select("[aria-labelledby=elsewhere]")[0].text.split())
     assert ("uses GET /refunds/{id}" in box, "Its callers fail" in box) == (lists_operations, lists_operations)
     assert ("lists no operations, so it may be affected" in box) != lists_operations
     assert "Breaking" not in box
