@@ -10,6 +10,7 @@ from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods, require_safe
 
 from console.accounts import single_sign_on
+from console.change_sets import first_versions
 from console.change_sets.previews import find_change_set, render_preview
 from console.change_sets.signing_list import SigningList
 from console.current_user import get_user
@@ -48,7 +49,11 @@ def change_sets(request: PageRequest) -> HttpResponse:
 
 @require_safe
 def change_set(request: PageRequest, key: int) -> HttpResponse:
-    return _render_page(request, find_change_set(request, key))
+    """`?read=` returns only the document of one record."""
+    subject = find_change_set(request, key)
+    if slug := request.GET.get("read"):
+        return first_versions.render_document(subject, slug)
+    return _render_page(request, subject)
 
 
 @require_safe

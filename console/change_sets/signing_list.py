@@ -74,7 +74,6 @@ class SigningList:
         largest = find_largest_group(summaries)
         self.is_tie = not largest
         self.first_versions = [record for record in self.records if record.summary.is_first_version]
-        self.common_first_lines = _list_common([record.summary.lines for record in self.first_versions])
         self.common_first_effects = _list_common([record.effects for record in self.first_versions])
         changes = [record for record in self.records if not record.summary.is_first_version]
         self.groups = _group(changes, largest)

@@ -59,5 +59,6 @@
 
   const drawAll = () => document.querySelectorAll(".free-text code.language-mermaid").forEach(draw);
   document.addEventListener("document:drawn", drawAll);
+  document.addEventListener("htmx:afterSettle", drawAll);
   drawAll();
 })();

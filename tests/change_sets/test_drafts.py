@@ -47,8 +47,6 @@ def test_each_signer_confirms_once_and_no_first_version_is_ticked(ann, cora, pau
     assert sorted(mail.to[0] for mail in steps.deliver_mails()) == sorted(p.email for p in (cora, paul, ivy, zoe))
     page = open_page(zoe)
     assert (list_boxes(page), len(list_boxes(page, only_ticked=False))) == ([], 2)
-    rows = BeautifulSoup(page.content, "lxml").select(".set-first > li")
-    assert ["https://payments.example.com/v1" in row.details.text for row in rows] == [True, True]
     assert len(list_boxes(open_page(zoe, "?ticks=all"))) == 2
     steps.sign_all(cora, paul, ivy)
     assert not Integration.objects.exclude(in_force=None).exists()

@@ -45,10 +45,8 @@ def test_each_person_signs_all_with_one_password(ann, cora, paul, ivy, zoe):
     revisions.save(draft, draft.document | {"sla": {"availability_percent": "98.76"}}, by=ann, if_match=draft.etag)
     adopting.submit([bank, *others], by=ann)
     assert "Adopted designs" in text(sign_in(ann).get("/observations/sign/", follow=True))
-    page = text(steps.open_page(ann))
-    common, _, own = page.partition("In each of them")[2].partition(" Read ")
-    assert (common.count("Pay."), common.count("98.76")) == (1, 0)
-    assert (own.count("Pay."), own.count("98.76")) == (3, 1)
+    documents = [text(steps.open_page(ann, f"?read={integration.slug}")) for integration in (bank, *others)]
+    assert ["98.76" in document for document in documents] == [True, False, False]
     steps.sign_all(ann, cora, paul, ivy, zoe)
     assert not Integration.objects.filter(in_force=None).exists()
     assert SignOff.objects.filter(person=ann).values("signature", "review").distinct().count() == 3
