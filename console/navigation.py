@@ -163,9 +163,9 @@ OTHER_PAGES = (
 CREATE_PAGES = (
     Page("New integration", "integration-new", words="create add import", is_open_to=permissions.may_edit),
     Page(
-        "Import a landscape",
+        "Import a spreadsheet",
         "landscape-import",
-        words="csv excel backstage",
+        words="csv excel backstage landscape",
         is_open_to=permissions.may_import_landscape,
     ),
     Page("New system", "system-new", words="create add", is_open_to=permissions.may_add_system),

@@ -12,7 +12,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import first_answers, imports, many_documents, matching
+from console.authoring.importing import first_answers, imports, landscape_imports, many_documents, matching
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors
@@ -119,6 +119,8 @@ def new(request: PageRequest) -> HttpResponse:
     try:
         if table := many_documents.receive(request, form.cleaned_data):
             return table
+        if sheet_preview := landscape_imports.receive(request, form.cleaned_data):
+            return sheet_preview
     except Invalid as error:
         return _render_page(request, form, brought=imports.UploadResult(None, problems=tuple(error.problems)))
     upload, is_expired = _find_kept_file(request)
@@ -297,6 +299,7 @@ def _render_page(
         "upload": upload,
         "formats": importers.IMPORTERS,
         "brought": brought,
+        "may_import_sheet": permissions.may_import_landscape(get_user(request)),
     }
     if provider := starting.find_system((form["provider"].value() or "").strip()):
         context["apis"] = providers.load_apis(provider.slug).apis

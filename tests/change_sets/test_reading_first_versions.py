@@ -49,3 +49,12 @@ def test_only_a_record_of_the_set_is_read(ann, zoe):
     add_draft("other", ann)
     for slug in ("other", "%00"):
         assert sign_in(zoe).get(f"/change-sets/{ChangeSet.objects.get().pk}/?read={slug}").status_code == 404
+
+
+@pytest.mark.parametrize(("title", "note"), [("Drafts for review", "Moved in"), ("Wave 1", "Wave 1\n\nMoved in")])
+def test_the_history_has_only_the_words_of_the_author(ann, title, note):
+    draft = add_draft("one", ann)
+    choose(ann, "one")
+    send_preview(ann, title=title, reason="Moved in")
+    draft.refresh_from_db()
+    assert draft.change_note == note

@@ -18,10 +18,11 @@ from console.authoring.importing.sheet_editor import SheetEditor
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, FlagField
 from console.forms.form_pages import FormData
-from console.forms.uploads import read_upload
+from console.forms.uploads import read_files, read_upload
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
+from registry.formats.importers.landscape import SHEETS
 from registry.formats.importers.landscape.assignments import (
     CALLER,
     COLUMN,
@@ -54,10 +55,28 @@ def choose(request: PageRequest) -> HttpResponse:
         return render(request, CHOOSE_TEMPLATE)
     text = PasteForm.read(request)["text"]
     try:
-        filename, content = read_upload(request) or (uploads.PASTED, text.encode(errors="replace"))
-        landscape_imports.build_plan(content, filename, by=by, answers={})
+        return _lead_to_preview(request, text)
     except Invalid as error:
         return render(request, CHOOSE_TEMPLATE, {"refused": error, "text": text}, status=400)
+
+
+def receive(request: PageRequest, typed: FormData) -> HttpResponse | None:
+    """Lead to the preview if only spreadsheets were chosen in *New integration*. Raises Invalid."""
+    paths = [path.lower() for path, _ in read_files(request)]
+    if not paths or not all(path.endswith(SHEETS) for path in paths) or PasteForm.read(request)["format"]:
+        return None
+    if not permissions.may_import_landscape(get_user(request)):
+        return None
+    response = _lead_to_preview(request)
+    if any(value for name, value in typed.items() if name != "start"):
+        messages.info(request, "What you typed doesn't apply to a spreadsheet.")
+    return response
+
+
+def _lead_to_preview(request: PageRequest, text: str = "") -> HttpResponse:
+    by = get_user(request)
+    filename, content = read_upload(request) or (uploads.PASTED, text.encode(errors="replace"))
+    landscape_imports.build_plan(content, filename, by=by, answers={})
     return redirect(
         "landscape-import-preview", uploads.store(content, filename=filename, format=landscape_imports.FORMAT, by=by).pk
     )
@@ -116,7 +135,7 @@ def _save(request: PageRequest, plan: landscape_imports.Plan) -> HttpResponse:
     if plan.differences:
         count = format_count(len(plan.differences), "integration")
         message = f"{plan.source.filename} differs from {count}. Those values were not taken."
-    message += f" New entries: {plan.count:,}."
+    message += f" Created: {_name_main_creation(plan) or 'nothing'}."
     if plan.corrects:
         message += f" Corrected drafts: {len(plan.corrections):,}."
     questions = plan.landscape.assignments.questions.values()
@@ -175,6 +194,13 @@ def _describe_list(title: str, entries: list[dict[str, Any]]) -> dict[str, Any]:
     }
 
 
+def _name_main_creation(plan: landscape_imports.Plan) -> str:
+    for noun, plan_items in (("draft", plan.integrations), ("system", plan.systems), ("team", plan.teams)):
+        if count := sum(plan_item.action == "create" for plan_item in plan_items):
+            return format_count(count, noun)
+    return ""
+
+
 def _render_preview(
     request: PageRequest, plan: landscape_imports.Plan, error: DomainError | None = None, *, is_unseen: bool = False
 ) -> HttpResponse:
@@ -186,6 +212,7 @@ def _render_preview(
     }
     context = {
         "plan": plan,
+        "main_creation": _name_main_creation(plan),
         "refused": error,
         "is_unseen": is_unseen,
         "shown": _hash_assignments(questions),

@@ -238,7 +238,7 @@ def _describe_range(schema: dict[str, Any]) -> str:
         phrases += _describe_size(schema.get(min_keyword), schema.get(max_keyword), noun)
     phrases += [word for name, word in _FLAGS if schema.get(name) is True]
     if "default" in schema:
-        phrases.append(f"else {_format_value(schema['default'])}")
+        phrases.append(f"default: {_format_value(schema['default'])}")
     text = "; ".join(phrases)
     return text if len(text) <= MAX_RANGE_LENGTH else text[: MAX_RANGE_LENGTH - 1] + "…"
 

@@ -19,6 +19,7 @@ from registry.services.review import obstacles
 from registry.services.validation import truncate
 from registry.support.errors import Conflict
 
+DEFAULT_TITLE = "Drafts for review"
 MAX_SHOWN_ERRORS = 5
 MAX_NOTE_LENGTH = 2_000
 

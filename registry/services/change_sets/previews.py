@@ -17,7 +17,7 @@ from registry.services.accounts import machines
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.authoring import starting
-from registry.services.change_sets import reading, runs
+from registry.services.change_sets import drafts, reading, runs
 from registry.services.notifications import change_set_notices
 from registry.services.review import reviews
 from registry.services.validation import Validator, clean_line
@@ -174,6 +174,8 @@ def submit(
         assert version is not None
         proof = reviews.confirm_signer(by, password or "", identity, signed=version, role=Role.AUTHOR)
     note = f"{change_set.title}\n\n{change_set.reason}"
+    if change_set.submits_drafts and change_set.title == drafts.DEFAULT_TITLE and change_set.reason:
+        note = change_set.reason
     if change_set.created_by_id != by.pk:
         note += f"\n\nProposed by {change_set.created_by.name}."
     arguments: dict[int, dict[str, Any]] = {}

@@ -32,7 +32,7 @@ from registry.models import (
 )
 from registry.models.contacts import find_address
 from registry.models.sql import build_condition
-from registry.services.change_sets import runs
+from registry.services.change_sets import drafts, runs
 from registry.services.validation import MAX_LINE_LENGTH, Validator, clean_line, truncate
 from registry.support import streaming
 from registry.support.errors import Conflict, Invalid
@@ -86,7 +86,7 @@ def start_from_drafts(selection: Selection, *, by: Person) -> ChangeSet:
     keys = _list_keys(selection)
     if not keys:
         raise Conflict("No draft is selected.", "Tick drafts in the list, or tick “All results”.")
-    return start("Drafts for review", {"kind": "drafts"}, keys, by=by)
+    return start(drafts.DEFAULT_TITLE, {"kind": "drafts"}, keys, by=by)
 
 
 def find_by_slug(model: type[Named], path: str, slug: str) -> Named:

@@ -2,6 +2,7 @@
 
 import pytest
 from bs4 import BeautifulSoup
+from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.models import Integration
 from tests.console.authoring.importing.sheet_previews import assign, upload
@@ -50,3 +51,27 @@ def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
 
     assert len(options) > 15
     assert ignored == []
+
+
+def test_new_integration_leads_a_spreadsheet_to_its_import(client, ann):
+    client.force_login(ann)
+    page = BeautifulSoup(client.get("/integrations/new/").text, "html.parser")
+    assert page.main.find("a", string="Import a spreadsheet")["href"] == "/landscape/import/"
+
+    sheet = SimpleUploadedFile("Flows.CSV", FLOWS.encode())
+    preview = client.post("/integrations/new/", {"file": sheet, "start": "rest", "name": "Typed"}, follow=True)
+
+    assert "Create 3 drafts" in preview.text
+    assert "What you typed" in preview.text
+
+
+def test_new_integration_refuses_a_broken_spreadsheet(client, ann):
+    client.force_login(ann)
+    response = client.post("/integrations/new/", {"file": SimpleUploadedFile("flows.csv", b"Source,Target\na,b,c\n")})
+
+    assert response.status_code == 400
+    assert "has more cells than the header" in response.text
+
+
+def test_a_list_of_systems_creates_no_drafts(client, ann):
+    assert "Create 2 systems" in client.get(upload(client, ann, "System,Description\nShop,Sells\nBank,Pays\n")).text

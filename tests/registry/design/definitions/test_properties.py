@@ -31,7 +31,7 @@ def test_properties_are_rows_with_type_range_and_meaning() -> None:
         }
     ) == (
         Row("id", "string (uuid)", True, doc="The order."),
-        Row("count", "integer", range="1 to 99; else 1"),
+        Row("count", "integer", range="1 to 99; default: 1"),
         Row("state", "string", range="one of open, shut"),
         Row("lines", "list of object", range="at least 1 item"),
         Row("sku", "string", True, depth=1),
