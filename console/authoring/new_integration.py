@@ -299,7 +299,6 @@ def _render_page(
         "upload": upload,
         "formats": importers.IMPORTERS,
         "brought": brought,
-        "may_import_sheet": permissions.may_import_landscape(get_user(request)),
     }
     if provider := starting.find_system((form["provider"].value() or "").strip()):
         context["apis"] = providers.load_apis(provider.slug).apis

@@ -5,11 +5,12 @@ from bs4 import BeautifulSoup
 
 from registry.design.rules import RULES
 from registry.models import ChangeSet, HouseRule, Integration, Organisation, Review, ReviewMode, Revision, SignOff, Team
-from registry.services.authoring import attachments, integrations, revisions
+from registry.services.authoring import attachments, revisions
 from registry.services.catalog import entries
 from registry.services.change_sets import previews, starting
 from tests import landscape
 from tests.change_sets import steps
+from tests.change_sets.chosen_drafts import add_draft, choose
 from tests.change_sets.sample_changes import move_url
 from tests.change_sets.steps import list_boxes, open_page, post, send_preview
 from tests.console.browsing import form, sign_in, text
@@ -20,14 +21,6 @@ PARTIES = [
     {"role": "consumer", "system": "order-service", "team": "checkout"},
     {"role": "provider", "system": "payment-service", "team": "payments"},
 ]
-
-
-def add_draft(slug, by, document=None):
-    return integrations.create(name=slug, slug=slug, document=document or landscape.build_document(), by=by).current
-
-
-def choose(person, *slugs, **fields):
-    return sign_in(person).post("/change-sets/drafts/", {"chosen": slugs, "query": ""} | fields, follow=True)
 
 
 def read_row(page, name):

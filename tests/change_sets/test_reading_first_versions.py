@@ -7,8 +7,8 @@ from bs4 import BeautifulSoup
 
 from registry.models import ChangeSet
 from tests import landscape
+from tests.change_sets.chosen_drafts import add_draft, choose
 from tests.change_sets.steps import open_page, send_preview
-from tests.change_sets.test_drafts import add_draft, choose
 from tests.console.browsing import sign_in
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("catalog")]
