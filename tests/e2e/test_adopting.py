@@ -63,7 +63,8 @@ def test_a_landscape_is_adopted_with_few_inputs(live_server, context, tmp_path, 
     page.set_default_timeout(120_000)
     use("button", "Make drafts and submit them")
     expect(page.get_by_text("21 of 21 in review")).to_be_visible()
-    expect(page.locator(".set-common")).to_contain_text("#shop")
+    page.locator(".set-first summary").first.click()
+    expect(page.locator(".set-document").first).to_contain_text("#shop")
     assert len(inputs) <= 30, inputs
     assert list(Integration.objects.values_list("current__state", flat=True)) == ["in_review"] * 21
     assert list_layout_problems(other_page, page.url, "signing-adopted") == {}

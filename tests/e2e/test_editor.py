@@ -205,7 +205,8 @@ def test_attaching_a_file_saves_the_block_first(visit: Callable[..., Page]) -> N
 def test_following_a_link_saves_first(visit: Callable[..., Page]) -> None:
     page = visit("ann", "overview")
     find_field(page, "overview.purpose").fill("On the way out.")
-    page.get_by_role("link", name="YAML", exact=True).click()
+    page.locator("summary", has_text="More").first.click()
+    page.get_by_role("link", name="YAML").click()
     expect(page.locator("#text")).to_have_value(re.compile("purpose: On the way out."))
     set_code(page.locator("#text"), page.locator("#text").input_value().replace("On the way out.", "And back."))
     page.get_by_role("button", name="Save").click()
