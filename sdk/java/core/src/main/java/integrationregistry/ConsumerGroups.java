@@ -10,22 +10,22 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ConsumerGroups {
   private record Group(EventTable table, String name) {}
 
-  private record Subscription(Integration integration, String topic) {
+  private record ReadTopic(Integration integration, String topic) {
     Duration findWindow() {
       return integration.findTopic(topic).map(Settings.Topic::deduplicationWindow).orElse(Duration.ZERO);
     }
   }
 
-  private final Map<Group, Set<Subscription>> subscriptions = new ConcurrentHashMap<>();
+  private final Map<Group, Set<ReadTopic>> topics = new ConcurrentHashMap<>();
 
   void add(EventTable table, String group, Integration integration, String topic) {
-    subscriptions.computeIfAbsent(new Group(table, group), key -> ConcurrentHashMap.newKeySet())
-        .add(new Subscription(integration, topic));
+    topics.computeIfAbsent(new Group(table, group), key -> ConcurrentHashMap.newKeySet())
+        .add(new ReadTopic(integration, topic));
   }
 
   /** Returns nothing if the window of any topic is unknown. */
   Optional<Duration> findLongestWindow(EventTable table, String group) {
-    var windows = subscriptions.get(new Group(table, group)).stream().map(Subscription::findWindow).toList();
+    var windows = topics.get(new Group(table, group)).stream().map(ReadTopic::findWindow).toList();
     return windows.contains(Duration.ZERO) ? Optional.empty() : windows.stream().max(Duration::compareTo);
   }
 }

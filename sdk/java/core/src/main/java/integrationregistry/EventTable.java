@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -28,6 +29,8 @@ record EventTable(String name) {
   private static final Map<String, String> HASHES = new ConcurrentHashMap<>();
   static final String DEFAULT_NAME = "processed_events";
   private static final String UNIQUE_VIOLATION = "23505";
+  /** PostgreSQL's, and H2's three. */
+  private static final Set<String> MISSING_TABLE_STATES = Set.of("42P01", "42S02", "42S03", "42S04");
   private static final String ANY_SOURCE_ROW = "source:" + "_".repeat(32) + ":" + "_".repeat(32);
 
   /** One worker's claim to an event. Its time tells it from another worker's. */
@@ -59,6 +62,25 @@ record EventTable(String name) {
           processed_at timestamp NOT NULL,
           PRIMARY KEY (event_id, consumer_group)
         )""".formatted(name);
+  }
+
+  /** Afterwards, the transaction must be rolled back. */
+  boolean exists(Connection connection) throws SQLException {
+    try (var select = connection.createStatement()) {
+      select.execute("SELECT 1 FROM " + name + " WHERE 1 = 0");
+      return true;
+    } catch (SQLException e) {
+      if (MISSING_TABLE_STATES.contains(String.valueOf(e.getSQLState()))) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  int create(Connection connection) throws SQLException {
+    try (var create = connection.createStatement()) {
+      return create.executeUpdate(schema());
+    }
   }
 
   /** Returns whether the event is new. If it isn't, the transaction must be rolled back. */

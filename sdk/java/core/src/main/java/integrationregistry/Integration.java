@@ -20,6 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -167,7 +168,18 @@ public final class Integration {
 
   /** The same with another table than {@code processed_events}. */
   public LiveConsumer consumer(String group, List<String> topics, String table) {
-    return new LiveConsumer(this, group, topics, new EventTable(table));
+    return new LiveConsumer(this, group, topics.stream().map(Subscription::new).toList(), new EventTable(table));
+  }
+
+  /** The same with each topic's queue, ID and order, for a loop. */
+  public LiveConsumer consumer(String group, Subscription first, Subscription... others) {
+    return consumer(group, EventTable.DEFAULT_NAME, first, others);
+  }
+
+  /** The same with another table than {@code processed_events}. */
+  public LiveConsumer consumer(String group, String table, Subscription first, Subscription... others) {
+    var subscriptions = Stream.concat(Stream.of(first), Stream.of(others)).toList();
+    return new LiveConsumer(this, group, subscriptions, new EventTable(table));
   }
 
   /** Returns a topic's settings, if any apply. */

@@ -31,6 +31,10 @@ final class JdbcTransaction implements ConsumerTransactions.Transaction<Connecti
     }
   }
 
+  static ConsumerTransactions<Connection> on(DataSource database) {
+    return () -> new JdbcTransaction(database);
+  }
+
   @Override
   public Connection connection() {
     return connection;

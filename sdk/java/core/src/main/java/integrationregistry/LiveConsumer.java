@@ -1,8 +1,10 @@
 package integrationregistry;
 
+import integrationregistry.internal.Libraries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -13,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a group's handlers with the deduplication and the tries of their topics. It never sleeps, acknowledges,
- * publishes or forgets by itself. Threads can share it.
+ * Runs a group's handlers with the deduplication and the tries of their topics. Only its loops sleep,
+ * acknowledge, publish and forget by themselves. Threads can share it.
  */
 public final class LiveConsumer {
   private static final Logger LOG = LoggerFactory.getLogger(LiveConsumer.class);
@@ -57,10 +59,12 @@ public final class LiveConsumer {
 
   private final Integration integration;
   private final String group;
+  private final List<Subscription> subscriptions;
   private final List<String> topics;
   private final EventTable table;
 
-  LiveConsumer(Integration integration, String group, List<String> topics, EventTable table) {
+  LiveConsumer(Integration integration, String group, List<Subscription> subscriptions, EventTable table) {
+    topics = subscriptions.stream().map(subscription -> subscription.topic).toList();
     if (!matches(GROUP, group)) {
       throw new IllegalArgumentException("a group needs a name of 1 to 200 printable characters");
     }
@@ -69,9 +73,49 @@ public final class LiveConsumer {
     }
     this.integration = integration;
     this.group = group;
-    this.topics = List.copyOf(topics);
+    this.subscriptions = subscriptions;
     this.table = table;
     topics.forEach(topic -> integration.consumerGroups.add(table, group, integration, topic));
+  }
+
+  /** Returns a loop that reads each subscription's queue from RabbitMQ, in a thread of its own. */
+  public ConsumerLoop rabbitLoop(String url, DataSource database, ConsumerLoop.Handler<Connection> handler) {
+    Libraries.requireClass("com.rabbitmq.client.Connection", "com.rabbitmq:amqp-client");
+    return rabbitLoop(RabbitConnector.ofUrl(url), database, handler);
+  }
+
+  /** The same with your own settings for the connection. */
+  public ConsumerLoop rabbitLoop(
+      RabbitConnector broker, DataSource database, ConsumerLoop.Handler<Connection> handler) {
+    return rabbitLoop(broker, JdbcTransaction.on(database), handler);
+  }
+
+  /** The same with a framework's transactions. */
+  public <T> ConsumerLoop rabbitLoop(
+      RabbitConnector broker, ConsumerTransactions<T> transactions, ConsumerLoop.Handler<T> handler) {
+    var readers = new ArrayList<ConsumerLoop.Listener>();
+    for (Subscription subscription : subscriptions) {
+      readers.add(new RabbitQueueReader(broker, subscription));
+    }
+    return new ConsumerLoop(new Receiver<>(this, table, transactions, handler), readers);
+  }
+
+  /** Returns a loop that reads the topics from Kafka, in one thread. The settings also apply to dead letters. */
+  public ConsumerLoop kafkaLoop(
+      Map<String, ?> settings, DataSource database, ConsumerLoop.Handler<Connection> handler) {
+    requireKafka();
+    return kafkaLoop(settings, KafkaSettings.share(settings), JdbcTransaction.on(database), handler);
+  }
+
+  /** The same with a framework's transactions, and separate settings for the producer of dead letters. */
+  public <T> ConsumerLoop kafkaLoop(
+      Map<String, ?> consumerSettings,
+      Map<String, ?> producerSettings,
+      ConsumerTransactions<T> transactions,
+      ConsumerLoop.Handler<T> handler) {
+    requireKafka();
+    ConsumerLoop.Listener reader = KafkaReader.of(group, subscriptions, consumerSettings, producerSettings);
+    return new ConsumerLoop(new Receiver<>(this, table, transactions, handler), List.of(reader));
   }
 
   /** Returns the statement that creates the table. */
@@ -118,7 +162,7 @@ public final class LiveConsumer {
   /** The same without a framework. Only the work on the handler's connection is part of the transaction. */
   public <E extends Exception> MessageAnswer receive(
       DataSource database, ReceivedMessage message, Handler<Connection, E> handler) throws E, SQLException {
-    return receive(() -> new JdbcTransaction(database), message, handler);
+    return receive(JdbcTransaction.on(database), message, handler);
   }
 
   /**
@@ -146,7 +190,7 @@ public final class LiveConsumer {
   /** The same without a framework. Only the work on the handler's connection is part of the transaction. */
   public <E extends Exception> Outcome handle(DataSource database, Delivery delivery, Handler<Connection, E> handler)
       throws E, SQLException {
-    return handle(() -> new JdbcTransaction(database), delivery, handler);
+    return handle(JdbcTransaction.on(database), delivery, handler);
   }
 
   /**
@@ -159,7 +203,8 @@ public final class LiveConsumer {
       return 0;
     }
     try (var transaction = transactions.begin()) {
-      int deletedCount = table.deleteOlder(transaction.connection(), window.get(), group);
+      int deletedCount =
+          Failover.watch(transaction.connection(), connection -> table.deleteOlder(connection, window.get(), group));
       transaction.commit(() -> {});
       return deletedCount;
     }
@@ -167,8 +212,11 @@ public final class LiveConsumer {
 
   /** The same without a framework. */
   public int forget(DataSource database) throws SQLException {
-    ConsumerTransactions<Connection> transactions = () -> new JdbcTransaction(database);
-    return forget(transactions);
+    return forget(JdbcTransaction.on(database));
+  }
+
+  private static void requireKafka() {
+    Libraries.requireClass("org.apache.kafka.clients.consumer.Consumer", "org.apache.kafka:kafka-clients");
   }
 
   private void requireTopic(String topic) {

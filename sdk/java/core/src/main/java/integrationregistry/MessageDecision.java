@@ -41,8 +41,16 @@ final class MessageDecision {
 
   /** Whoever asks again after {@code PUBLISH} has failed to publish. Another try would be one too many. */
   MessageAnswer repeatPublication() {
-    postpone(message.publication.reason() == Reason.DEAD_LETTER ? Obstacle.DEAD_LETTER : Obstacle.ERROR);
-    return message.publication;
+    MessageAnswer previous = message.publication;
+    if (previous.reason() != Reason.DEAD_LETTER) {
+      postpone(Obstacle.ERROR);
+      return previous;
+    }
+    postpone(Obstacle.DEAD_LETTER);
+    // A new release may have corrected the destination.
+    String destination =
+        integration.findTopic(message.topic).map(Settings.Topic::deadLetter).orElse(previous.destination());
+    return answerWithDeadLetter(destination, previous.headers(), previous.error());
   }
 
   /** Moves a message that RabbitMQ is about to drop, if it has somewhere to go. The copy's count starts again. */
@@ -69,9 +77,9 @@ final class MessageDecision {
       LOG.warn("{}: a message is processed, but a hook failed after the commit", message.topic, hookError);
     }
     count(reason == Reason.DONE ? LiveConsumer.Action.DONE : LiveConsumer.Action.DUPLICATE);
-    String redrivenGroup = message.readHeader("x-registry-for-group");
+    String redrivenGroup = message.header("x-registry-for-group");
     if (redrivenGroup == null || redrivenGroup.equals(group)) {
-      integration.resolveForGroup(message.readHeader("x-registry-attempt"), group);
+      integration.resolveForGroup(message.header("x-registry-attempt"), group);
     }
     return new MessageAnswer(Action.ACKNOWLEDGE, reason, Duration.ZERO, false, null, Map.of(), null, null, hookError);
   }
@@ -125,6 +133,10 @@ final class MessageDecision {
     Map<String, Object> headers = buildHeaders();
     headers.putAll(OutcomeHeaders.buildForDeadLetter(message.topic, group, message.tryNumber, error));
     headers.put("x-registry-reports-group", "1");
+    return answerWithDeadLetter(destination, headers, error);
+  }
+
+  private MessageAnswer answerWithDeadLetter(String destination, Map<String, Object> headers, Throwable error) {
     message.publication = new MessageAnswer(
         Action.PUBLISH, Reason.DEAD_LETTER, Duration.ZERO, false, destination, headers, null, null, error);
     return message.publication;

@@ -26,6 +26,7 @@ public final class ReceivedMessage {
   boolean isOrdered;
   String queue;
   String routingKey;
+  byte[] key;
   int tryNumber;
   int outageCount;
   int interruptionCount;
@@ -46,11 +47,7 @@ public final class ReceivedMessage {
 
   /** Says where the ID is: "cloudevents", the default, "message_id", "header:NAME", or "body:PATH" with dots. */
   public ReceivedMessage idFrom(String place) {
-    if (!ID_PLACE.matcher(place).matches()) {
-      throw new IllegalArgumentException(
-          "idFrom is \"" + place + "\": use cloudevents, message_id, header:NAME or body:PATH");
-    }
-    idPlace = place;
+    idPlace = requireIdPlace(place);
     return this;
   }
 
@@ -78,6 +75,29 @@ public final class ReceivedMessage {
     return this;
   }
 
+  public String topic() {
+    return topic;
+  }
+
+  /** Returns a copy, or null for a tombstone of Kafka. */
+  public byte[] body() {
+    return body == null ? null : body.clone();
+  }
+
+  /** Returns a copy of the key that the loop for Kafka has read, or null. */
+  public byte[] key() {
+    return key == null ? null : key.clone();
+  }
+
+  /** Returns null if it is missing, and for bytes that aren't UTF-8, because two of them could become the same text. */
+  public String header(String name) {
+    if (headers.get(name) instanceof byte[] bytes) {
+      String text = new String(bytes, StandardCharsets.UTF_8);
+      return Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8)) ? text : null;
+    }
+    return Objects.toString(headers.get(name), null);
+  }
+
   /** Returns the parsed body, or throws {@link UnprocessableException}. */
   public JsonNode json() {
     if (document == null) {
@@ -99,19 +119,18 @@ public final class ReceivedMessage {
     return new Identity(own.eventId(), chooseText(source, chooseText(own.source(), topic)));
   }
 
-  /** Returns null for bytes that aren't UTF-8, because two of them could become the same text. */
-  String readHeader(String name) {
-    if (headers.get(name) instanceof byte[] bytes) {
-      String text = new String(bytes, StandardCharsets.UTF_8);
-      return Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8)) ? text : null;
+  static String requireIdPlace(String place) {
+    if (!ID_PLACE.matcher(place).matches()) {
+      throw new IllegalArgumentException(
+          "idFrom is \"" + place + "\": use cloudevents, message_id, header:NAME or body:PATH");
     }
-    return Objects.toString(headers.get(name), null);
+    return place;
   }
 
   private Identity readCloudEvent() {
     for (String name : ID_HEADERS) {
       if (headers.containsKey(name)) {
-        return new Identity(readHeader(name), readHeader(name.replace("id", "source")));
+        return new Identity(header(name), header(name.replace("id", "source")));
       }
     }
     if (json().hasNonNull("source") && !json().get("source").isTextual()) {
@@ -125,7 +144,7 @@ public final class ReceivedMessage {
       return messageId;
     }
     String name = idPlace.substring(idPlace.indexOf(':') + 1);
-    return idPlace.startsWith("header:") ? readHeader(name) : readField(name);
+    return idPlace.startsWith("header:") ? header(name) : readField(name);
   }
 
   private String readField(String path) {

@@ -13,6 +13,12 @@ public final class Libraries {
     }
   }
 
+  public static void requireClass(String name, String dependency) {
+    if (!hasClass(name)) {
+      throw new IllegalStateException("add " + dependency + " to the service's dependencies");
+    }
+  }
+
   public static boolean hasMethod(Class<?> type, String name) {
     return Arrays.stream(type.getMethods()).anyMatch(method -> method.getName().equals(name));
   }

@@ -1,0 +1,139 @@
+package integrationregistry;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads a consumer's topics until it is stopped, and connects again after any failure. It runs only once. */
+public final class ConsumerLoop implements Runnable {
+  static final Duration ERROR_DELAY = Duration.ofSeconds(5);
+  private static final Logger LOG = LoggerFactory.getLogger(ConsumerLoop.class);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+  /** By then, the service has made its other consumers of the group, whose windows may be longer. */
+  private static final Duration FIRST_FORGET_DELAY = Duration.ofMinutes(10);
+  private static final Duration FORGET_INTERVAL = Duration.ofHours(1);
+
+  /** The work for a message. It must stay in the consumer's transaction, and not commit it. */
+  @FunctionalInterface
+  public interface Handler<T> {
+    void handle(T transaction, ReceivedMessage message) throws Exception;
+  }
+
+  interface Listener {
+    /** Connects, and settles messages until the loop stops or the connection ends. */
+    void listen(ConsumerLoop loop) throws Exception;
+  }
+
+  private final Receiver<?> receiver;
+  private final List<Thread> threads = new ArrayList<>();
+  private final CountDownLatch stopRequest = new CountDownLatch(1);
+
+  ConsumerLoop(Receiver<?> receiver, List<Listener> listeners) {
+    this.receiver = receiver;
+    threads.add(newThread(this::maintainTable));
+    for (Listener listener : listeners) {
+      threads.add(newThread(() -> keepListening(listener)));
+    }
+  }
+
+  /** Starts the loop's threads, and returns at once. They keep the JVM alive. */
+  public synchronized void start() {
+    if (threads.get(0).getState() != Thread.State.NEW) {
+      throw new IllegalStateException("a loop runs only once: ask the consumer for a new one");
+    }
+    threads.forEach(Thread::start);
+  }
+
+  /** Starts the loop, and returns when it has ended. An interrupt stops it. */
+  @Override
+  public void run() {
+    start();
+    try {
+      for (Thread thread : threads) {
+        thread.join();
+      }
+    } catch (InterruptedException e) {
+      stop();
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Lets running handlers finish and settles their messages. Waits for that, but for at most 30 seconds. */
+  public void stop() {
+    stopRequest.countDown();
+    if (threads.contains(Thread.currentThread())) {
+      return;
+    }
+    // Without a limit, a handler that calls System.exit and a shutdown hook would wait for each other.
+    long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
+    try {
+      for (Thread thread : threads) {
+        TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (threads.stream().anyMatch(Thread::isAlive)) {
+      LOG.warn("The consumer is still busy, and will stop afterwards");
+    }
+  }
+
+  boolean isRunning() {
+    return stopRequest.getCount() > 0;
+  }
+
+  MessageAnswer receive(ReceivedMessage message) throws Exception {
+    try {
+      return receiver.receive(message);
+    } finally {
+      Thread.interrupted(); // a flag that the handler has left would break the broker's client
+    }
+  }
+
+  /** A stop ends the wait. */
+  void sleep(Duration delay) {
+    try {
+      stopRequest.await(delay.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      LOG.warn("A thread of the consumer was interrupted. Only stop() ends it");
+    }
+  }
+
+  private void keepListening(Listener listener) {
+    while (isRunning()) {
+      try {
+        listener.listen(this);
+      } catch (Throwable e) { // anything uncaught would leave a service that looks healthy and reads nothing
+        LOG.error("The connection to the broker has ended", e);
+      }
+      sleep(ERROR_DELAY);
+    }
+  }
+
+  private void maintainTable() {
+    while (isRunning() && !receiver.tryToCreateTable()) {
+      sleep(ERROR_DELAY);
+    }
+    sleep(FIRST_FORGET_DELAY);
+    while (isRunning()) {
+      try {
+        receiver.forget();
+      } catch (SQLException | RuntimeException e) {
+        LOG.warn("Old IDs can't be deleted: {}", e.toString());
+      }
+      sleep(FORGET_INTERVAL);
+    }
+  }
+
+  private static Thread newThread(Runnable task) {
+    Thread thread = Threads.newDaemonThread(task);
+    thread.setName("integration-registry-consumer");
+    thread.setDaemon(false);
+    return thread;
+  }
+}
