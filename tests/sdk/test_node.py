@@ -38,8 +38,9 @@ def test_node_sdk_type_check_and_unit_tests_pass() -> None:
     assert "fail 0" in run_command(["npm", "test"], SDK)
 
 
-def test_a_consumer_works_with_pools_and_clients_of_pg(db: None) -> None:
-    command = ["node", "--test", "test/consumer.postgres.js"]
+@pytest.mark.parametrize("suite", ["consumer", "loops"])
+def test_a_consumer_works_with_pools_and_clients_of_pg(db: None, suite: str) -> None:
+    command = ["node", "--test", f"test/{suite}.postgres.js"]
     assert "fail 0" in run_command(command, SDK, CONTRACT_DATABASE_URL=owner_url())
 
 

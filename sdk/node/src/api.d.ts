@@ -74,7 +74,7 @@ export interface Integration {
   axios<Instance>(axios: { create(): Instance }, contract: string, options?: AxiosOptions): Instance;
   topic(name: string): Topic;
   /** Returns the consumer of a group. Name all topics that the group reads. It needs no settings. */
-  consumer(group: string, topics: readonly string[], options?: { table?: string }): Consumer;
+  consumer(group: string, topics: readonly (string | Subscription)[], options?: { table?: string }): Consumer;
   breakerState(contract: string): BreakerState;
   counters(contract: string): Counters;
   /** Calls the listener after each change. Returns a function that removes it. */
@@ -355,10 +355,36 @@ export type Answer =
       error: unknown;
     };
 
-/** Runs handlers as the record says. It never sleeps, acknowledges, publishes or forgets by itself. */
+/** How a loop reads a topic. */
+export interface Subscription extends Pick<MessageOptions, "topic" | "idFrom" | "isOrdered"> {
+  /** The group's own queue on RabbitMQ. The default is the topic. */
+  queue?: string;
+}
+
+/** A pool of the `pg` package. */
+export interface LoopPool<Client extends PgClient = PgClient> extends PgPool<Client> {
+  on(event: "error", listener: (error: Error) => void): unknown;
+  off(event: "error", listener: (error: Error) => void): unknown;
+}
+
+/** Its work commits together with the event's ID. It must use this client, and neither commit nor roll back. */
+export type LoopHandler<Client extends PgClient = PgClient> = (client: Client, message: Message) => unknown;
+
+/** Runs handlers as the record says. Only its loops sleep, acknowledge, publish and forget by themselves. */
 export interface Consumer {
   /** The statement that creates the table. */
   readonly schema: string;
+  /**
+   * Reads the queues until `stop()`. `connect` opens a new connection of the `amqplib` package each time, which the
+   * loop closes. It only rejects for wrong arguments.
+   */
+  runRabbitMQ<Client extends PgClient = PgClient>(
+    connect: () => PromiseLike<{ createConfirmChannel(): unknown }>,
+    pool: LoopPool<Client>,
+    handler: LoopHandler<Client>,
+  ): Promise<void>;
+  /** Ends this consumer's loops for good. Their promises resolve once the running handlers are settled. */
+  stop(): void;
   /**
    * Runs the handler as `handle` does, and says what to do with the message. It also reports a redrive. Only a mistake
    * in the program is thrown. Keep the message then, and also if publishing fails, and ask again later.

@@ -1,15 +1,18 @@
 "use strict";
 
-/** @import { Delivery, MessageOutcome, PgClient, PgPool } from "./api.js" */
+/** @import { Delivery, LoopHandler, LoopPool, MessageOutcome, PgClient, PgPool, Subscription } from "./api.js" */
 /** @import { ConsumerGroups } from "./consumer-groups.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Transaction } from "./transaction.js" */
+const { ConsumerLoop } = require("./consumer-loop.js");
 const { Decision } = require("./decision.js");
 const { UnprocessableError } = require("./errors.js");
 const { EventTable } = require("./event-table.js");
 const { Message, readIdentity } = require("./message.js");
 const { buildFailureHeaders, buildRetryHeaders, parseTryNumber } = require("./message-headers.js");
+const { listenToRabbitMQ } = require("./rabbitmq.js");
 const { pickDelayMs } = require("./retries.js");
+const { parseSubscription } = require("./subscriptions.js");
 const { runInTransaction } = require("./transaction.js");
 
 const GROUP = /^\P{C}{1,200}$/u;
@@ -23,24 +26,44 @@ class Consumer {
   #groups;
   #group;
   #topics;
+  #subscriptions;
   #table;
+  #stopping = new AbortController();
 
   /**
    * @param {Integration} integration @param {ConsumerGroups} groups
-   * @param {string} group @param {readonly string[]} topics @param {string} [table]
+   * @param {string} group @param {readonly (string | Subscription)[]} entries @param {string} [table]
    */
-  constructor(integration, groups, group, topics, table) {
+  constructor(integration, groups, group, entries, table) {
     if (!matches(GROUP, group)) throw new TypeError("a group needs a name of 1 to 200 printable characters");
-    if (!Array.isArray(topics) || !topics.length || !topics.every((topic) => matches(TOPIC, topic))) {
+    const topics = Array.isArray(entries) ? entries.map((entry) => entry?.topic ?? entry) : [];
+    if (!topics.length || !topics.every((topic) => matches(TOPIC, topic))) {
       throw new TypeError("a consumer needs a list of topics, each of 1 to 300 printable characters");
     }
     this.#integration = integration;
     this.#groups = groups;
     this.#group = group;
     this.#topics = new Set(topics);
+    this.#subscriptions = entries.map(parseSubscription);
     this.#table = new EventTable(table);
     this.schema = this.#table.schema;
     for (const topic of topics) groups.add(this.#table.name, group, integration, topic);
+  }
+
+  /** @param {() => PromiseLike<unknown>} connect @param {LoopPool} pool @param {LoopHandler<any>} handler */
+  async runRabbitMQ(connect, pool, handler) {
+    if (typeof connect !== "function") throw new TypeError("pass a function that calls connect of the package amqplib");
+    const loop = this.#createLoop(pool, handler);
+    await loop.run(this.#subscriptions.map((subscription) => () => listenToRabbitMQ(loop, connect, subscription)));
+  }
+
+  stop() {
+    this.#stopping.abort();
+  }
+
+  /** @param {LoopPool} pool @param {LoopHandler<any>} handler */
+  #createLoop(pool, handler) {
+    return new ConsumerLoop(this, this.#integration, this.#table, pool, handler, this.#stopping.signal);
   }
 
   /** @param {PgPool | PgClient} database @param {unknown} message @param {(client: any) => unknown} handler */

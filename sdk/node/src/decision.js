@@ -1,6 +1,7 @@
 "use strict";
 
 /** @import { Answer, TopicRetry } from "./api.js" */
+/** @import { Publication } from "./consumer-loop.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Message } from "./message.js" */
 /** @import { Obstacle } from "./message-counts.js" */
@@ -8,6 +9,7 @@ const { UnprocessableError, describe } = require("./errors.js");
 const { decode } = require("./message.js");
 const { TRY_HEADER, buildFailureHeaders, parseTryNumber } = require("./message-headers.js");
 const { pickDelayMs } = require("./retries.js");
+const { isOutage } = require("./transaction.js");
 
 /** @type {TopicRetry} */
 const UNSIGNED_DELAYS = { maxRetries: Infinity, delaysMs: [1_000, 5_000, 30_000], jitter: "none" };
@@ -23,8 +25,6 @@ const MAX_RETURNS = 15;
 const RESCUE_DELAYS = { maxRetries: Infinity, delaysMs: [30_000], jitter: "none" };
 // With these, RabbitMQ would send a copy to further queues, or drop it as a cycle.
 const BROKER_HEADER = /^(x-death|x-(first|last)-death-.*|x-(delivery|acquired)-count|B?CC)$/;
-// Connection, read-only, sign-in, conflict, resources, lock, shutdown and disk.
-const UNAVAILABLE_STATE = /^(08|25006|28|40|53|55P03|57|58)/;
 
 /** Turns the end of a try into the answer of `receive`, and counts it. */
 class Decision {
@@ -44,8 +44,13 @@ class Decision {
   /** Whoever asks again after "publish" has failed to publish. Another try would be one too many. */
   repeatPublication() {
     const { publication } = this.#progress;
-    if (publication) this.#postpone(publication.reason === "dead_letter" ? "dead_letter" : "error");
-    return publication;
+    if (!publication) return undefined;
+    const isDeadLetter = publication.reason === "dead_letter";
+    this.#postpone(isDeadLetter ? "dead_letter" : "error");
+    // A release may have corrected the destination since.
+    const destination = this.#integration.findTopic(this.#message.topic)?.deadLetter;
+    if (!isDeadLetter || !destination || destination === publication.destination) return publication;
+    return this.#remember({ ...publication, destination });
   }
 
   /** Moves a message that RabbitMQ is about to drop, if it has somewhere to go. The copy's count starts again. */
@@ -139,7 +144,7 @@ class Decision {
     });
   }
 
-  /** @param {Answer} publication */
+  /** @param {Publication} publication */
   #remember(publication) {
     this.#progress.publication = publication;
     return publication;
@@ -167,13 +172,6 @@ class Decision {
   #postpone(obstacle) {
     this.#integration.messageCounts.postpone(this.#message.topic, this.#group, obstacle);
   }
-}
-
-/** The errors that pg makes by itself have neither a class nor a code. @param {any} error */
-function isOutage(error) {
-  if (error?.severity) return UNAVAILABLE_STATE.test(error.code);
-  if (error?.syscall || error?.errors?.[0]?.syscall) return true;
-  return error?.name === "Error" && /connect|timeout|not queryable/i.test(error.message);
 }
 
 /**

@@ -1,8 +1,9 @@
 "use strict";
 
-/** @import { PgClient, PoolClient } from "./api.js" */
+/** @import { PgClient, PgPool, PoolClient } from "./api.js" */
 /** @typedef {Pick<PoolClient, "query">} Queryable */
 const { createHash } = require("./builtins.js").crypto;
+const { runInTransaction } = require("./transaction.js");
 
 const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
 const ANY_SOURCE_ROW = `source:${"_".repeat(32)}:${"_".repeat(32)}`;
@@ -26,6 +27,28 @@ class EventTable {
       processed_at timestamp NOT NULL,
       PRIMARY KEY (event_id, consumer_group)
     )`;
+  }
+
+  /** Looks first, because even IF NOT EXISTS needs the right to create tables. @param {PgPool} pool */
+  async createIfMissing(pool) {
+    if (await this.#exists(pool)) return;
+    try {
+      await runInTransaction(pool, async (transaction) => {
+        await transaction.client.query(this.schema);
+        await transaction.commit();
+      });
+    } catch (error) {
+      // Of two processes that create it at once, one fails.
+      if (!(await this.#exists(pool))) throw error;
+    }
+  }
+
+  /** @param {PgPool} pool */
+  #exists(pool) {
+    return runInTransaction(pool, async ({ client }) => {
+      const { rowCount } = await client.query("SELECT WHERE to_regclass($1) IS NOT NULL", [this.name]);
+      return Boolean(rowCount);
+    });
   }
 
   /**

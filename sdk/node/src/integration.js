@@ -156,7 +156,10 @@ class Integration {
     return this.mode === "off" ? undefined : this.#settings?.topics.get(name);
   }
 
-  /** @param {string} group @param {readonly string[]} topics @param {{ table?: string }} options @returns {api.Consumer} */
+  /**
+   * @param {string} group @param {readonly (string | api.Subscription)[]} topics @param {{ table?: string }} options
+   * @returns {api.Consumer}
+   */
   consumer(group, topics, { table } = {}) {
     return new Consumer(this, this.#groups, group, topics, table);
   }

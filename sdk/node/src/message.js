@@ -1,13 +1,14 @@
 "use strict";
 
 /** @import * as api from "./api.js" */
+/** @import { Publication } from "./consumer-loop.js" */
 /**
  * What has happened to a message since it was delivered.
  * @typedef {object} Progress
  * @property {number} tryNumber
  * @property {number} outageCount
  * @property {number} interruptionCount
- * @property {api.Answer} [publication]
+ * @property {Publication} [publication]
  * @property {unknown} [document]
  */
 const { UnprocessableError, describe } = require("./errors.js");
@@ -28,10 +29,7 @@ class Message {
   constructor({ topic, body, headers, idFrom, isOrdered, messageId, source, queue, routingKey, ...others }) {
     const [unknownOption] = Object.keys(others);
     if (unknownOption) throw new TypeError(`a message has no option "${unknownOption}"`);
-    this.idFrom = idFrom ?? "cloudevents";
-    if (!ID_PLACE.test(this.idFrom)) {
-      throw new TypeError(`idFrom is "${idFrom}": use cloudevents, message_id, header:NAME or body:PATH`);
-    }
+    this.idFrom = parseIdPlace(idFrom);
     this.topic = topic;
     this.body = body;
     this.headers = headers ?? {};
@@ -48,6 +46,13 @@ class Message {
     this.progress.document ??= parseBody(this.body);
     return this.progress.document;
   }
+}
+
+/** @param {api.MessageOptions["idFrom"]} idFrom */
+function parseIdPlace(idFrom) {
+  const place = idFrom ?? "cloudevents";
+  if (ID_PLACE.test(place)) return place;
+  throw new TypeError(`idFrom is "${idFrom}": use cloudevents, message_id, header:NAME or body:PATH`);
 }
 
 /** Returns the event's ID and source. @param {Message} message */
@@ -93,4 +98,5 @@ function decode(content) {
 
 exports.Message = Message;
 exports.decode = decode;
+exports.parseIdPlace = parseIdPlace;
 exports.readIdentity = readIdentity;

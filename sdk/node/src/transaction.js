@@ -4,6 +4,8 @@
 
 // Both times are only equal in a transaction's first request. Inside an open transaction, BEGIN changes nothing.
 const BEGIN = "BEGIN; SELECT txid_current()::text AS id WHERE now() = statement_timestamp()";
+// Connection, read-only, sign-in, conflict, resources, lock, shutdown and disk.
+const UNAVAILABLE_STATE = /^(08|25006|28|40|53|55P03|57|58)/;
 /** @type {WeakSet<object>} */
 const busyClients = new WeakSet();
 
@@ -75,13 +77,18 @@ async function runInTransaction(database, work) {
   // Without a listener, a lost connection would end the process. The next query reports the loss.
   const ignoreError = () => {};
   client.on("error", ignoreError);
+  let hasOutage = false;
   try {
     await transaction.begin();
     return await work(transaction);
+  } catch (error) {
+    // After a failover, this connection may lead to the old primary, which stays read-only.
+    hasOutage = isOutage(error);
+    throw error;
   } finally {
     await transaction.rollBack();
     client.off("error", ignoreError);
-    release(!transaction.isIdle);
+    release(hasOutage || !transaction.isIdle);
   }
 }
 
@@ -100,5 +107,13 @@ async function borrowClient(database) {
   return { client: database, release: () => busyClients.delete(database) };
 }
 
+/** The errors that pg makes by itself have neither a class nor a code. @param {any} error */
+function isOutage(error) {
+  if (error?.severity) return UNAVAILABLE_STATE.test(error.code);
+  if (error?.syscall || error?.errors?.[0]?.syscall) return true;
+  return error?.name === "Error" && /connect|timeout|not queryable/i.test(error.message);
+}
+
 exports.Transaction = Transaction;
+exports.isOutage = isOutage;
 exports.runInTransaction = runInTransaction;

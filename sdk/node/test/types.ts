@@ -1,4 +1,5 @@
-/** Compiled, not run: the source implements the published types, and they fit fetch and pg. */
+/** Compiled, not run: the source implements the published types, and they fit the libraries. */
+import amqp from "amqplib";
 import nodeFetch from "node-fetch";
 import type { Pool, PoolClient } from "pg";
 import { fetch as undiciFetch } from "undici";
@@ -24,4 +25,7 @@ export async function usage(registry: api.Registry, pool: Pool) {
   const answer = await consumer.receive(pool, message, (client) => client.query("SELECT 1"));
   if (answer.action === "publish") answer.destination satisfies string;
   await consumer.forget(pool);
+  const billing = integration.consumer("billing", ["refunds", { topic: "orders", idFrom: "message_id" }]);
+  const apply = (client: PoolClient, event: api.Message) => client.escapeLiteral(event.json().id);
+  await billing.runRabbitMQ(() => amqp.connect("amqp://localhost"), pool, apply);
 }

@@ -1,0 +1,159 @@
+"use strict";
+
+/** @import { Answer, LoopHandler, LoopPool } from "./api.js" */
+/** @import { Consumer } from "./consumer.js" */
+/** @import { EventTable } from "./event-table.js" */
+/** @import { Integration } from "./integration.js" */
+/** @import { Message } from "./message.js" */
+/** @typedef {Extract<Answer, { action: "publish" }>} Publication */
+/**
+ * A message that isn't finished. `dueAt` is the earliest time to ask about it again.
+ * @typedef {{ message: Message, dueAt: number }} HeldMessage
+ */
+const { describe } = require("./errors.js");
+const { sleep, waitAtMost } = require("./timing.js");
+
+const PAUSE_MS = 5_000;
+const GRACE_MS = 5_000;
+const FORGET_EVERY_MS = 3_600_000;
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** What the loops of all brokers share: the database, the way of one message, and reconnecting. */
+class ConsumerLoop {
+  #consumer;
+  #integration;
+  #table;
+  #pool;
+  #handler;
+  /** @type {Promise<void> | undefined} */
+  #tableCreation;
+
+  /**
+   * @param {Consumer} consumer @param {Integration} integration @param {EventTable} table
+   * @param {LoopPool} pool @param {LoopHandler<any>} handler @param {AbortSignal} stopSignal
+   */
+  constructor(consumer, integration, table, pool, handler, stopSignal) {
+    if (typeof pool?.totalCount !== "number") {
+      throw new TypeError("the database must be a pool of the package pg, because one client can't reconnect");
+    }
+    if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+    this.#consumer = consumer;
+    this.#integration = integration;
+    this.#table = table;
+    this.#pool = pool;
+    this.#handler = handler;
+    this.stopSignal = stopSignal;
+  }
+
+  /** Runs each listener again and again, until the stop. @param {(() => Promise<void>)[]} listeners */
+  async run(listeners) {
+    if (this.stopSignal.aborted) return;
+    // Without a listener, the loss of an idle connection would end the process.
+    const logLoss = (/** @type {unknown} */ error) => this.warn("a database connection was lost", error);
+    this.#pool.on("error", logLoss);
+    const timer = setInterval(() => this.#forget(), FORGET_EVERY_MS);
+    this.#createTableOnce();
+    await Promise.all(listeners.map((listen) => this.#keepListening(listen)));
+    clearInterval(timer);
+    this.#pool.off("error", logLoss);
+  }
+
+  /**
+   * Asks about a message until it is finished or the signal aborts. Returns the last answer if it is finished.
+   * @param {HeldMessage} held @param {(publication: Publication) => Promise<void>} publish @param {AbortSignal} signal
+   * @param {<T>(work: () => Promise<T>) => Promise<T>} inTurn
+   */
+  async settle(held, publish, signal, inTurn = (work) => work()) {
+    while (!signal.aborted) {
+      if (held.dueAt > performance.now()) await pause(held.dueAt - performance.now(), signal);
+      try {
+        const answer = await inTurn(() => this.#receive(held.message, signal));
+        if (!answer) break;
+        if (answer.action === "wait") {
+          held.dueAt = performance.now() + answer.delayMs;
+          continue;
+        }
+        if (answer.action === "publish") {
+          // Unless this is a stop, another consumer gets the message now, and would publish a second copy.
+          if (signal.aborted && signal.reason !== this.stopSignal.reason) break;
+          await finishSoonAfter(publish(answer), signal);
+        }
+        return answer;
+      } catch (error) {
+        this.warn(`a message of ${held.message.topic} is kept`, error);
+        held.dueAt = performance.now() + PAUSE_MS;
+      }
+    }
+    return undefined;
+  }
+
+  /** @param {string} text @param {unknown} error */
+  warn(text, error) {
+    this.#integration.warn(`${text}: ${describeWithParts(error)}`);
+  }
+
+  /** @param {() => Promise<void>} listen */
+  async #keepListening(listen) {
+    while (!this.stopSignal.aborted) {
+      try {
+        await listen();
+      } catch (error) {
+        if (error !== this.stopSignal.reason) this.warn("the consumer lost its broker", error);
+      }
+      await pause(PAUSE_MS, this.stopSignal);
+    }
+  }
+
+  /** @param {Message} message @param {AbortSignal} signal */
+  async #receive(message, signal) {
+    if (!signal.aborted) await this.#createTableOnce();
+    if (signal.aborted) return undefined;
+    return this.#consumer.receive(this.#pool, message, (client) => this.#handler(client, message));
+  }
+
+  /** A table that disappears later isn't created again: an empty one would let duplicates through. */
+  #createTableOnce() {
+    this.#tableCreation ??= this.#table.createIfMissing(this.#pool).catch((error) => {
+      this.warn(`the table ${this.#table.name} couldn't be found or created`, error);
+      this.#tableCreation = undefined;
+    });
+    return this.#tableCreation;
+  }
+
+  #forget() {
+    this.#consumer.forget(this.#pool).catch((error) => this.warn("old IDs couldn't be deleted", error));
+  }
+}
+
+/** Waits until the time is over or the signal aborts. @param {number} ms @param {AbortSignal} signal */
+function pause(ms, signal) {
+  return sleep(Math.min(ms, LONGEST_TIMER_MS), signal).catch(() => {});
+}
+
+/** Rejects with the signal's reason as soon as it aborts. @template T @param {Promise<T>} work @param {AbortSignal} signal */
+async function interruptOn(work, signal) {
+  await waitAtMost(work, LONGEST_TIMER_MS, signal);
+  return work;
+}
+
+/** A broker that doesn't answer must not hold up a stop. @param {Promise<unknown>} work */
+async function finishSoon(work) {
+  const finishing = work.then(() => true);
+  if (!(await waitAtMost(finishing, GRACE_MS))) throw new Error("the broker didn't answer");
+}
+
+/** @param {Promise<unknown>} work @param {AbortSignal} signal */
+function finishSoonAfter(work, signal) {
+  return interruptOn(work, signal).catch(() => finishSoon(work));
+}
+
+/** An error for several addresses or attempts has its reason in its parts. @param {any} error @returns {string} */
+function describeWithParts(error) {
+  const lastPart = error?.errors?.at?.(-1);
+  return lastPart ? `${error.message} ${describeWithParts(lastPart)}`.trim() : describe(error);
+}
+
+exports.ConsumerLoop = ConsumerLoop;
+exports.finishSoon = finishSoon;
+exports.interruptOn = interruptOn;
+exports.pause = pause;
