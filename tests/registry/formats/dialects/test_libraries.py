@@ -2,6 +2,7 @@
 
 import importlib
 import json
+import socket
 import subprocess
 import warnings
 from pathlib import Path
@@ -11,7 +12,7 @@ import grpc
 import pytest
 import urllib3
 import yaml
-from urllib3.exceptions import HTTPError, MaxRetryError
+from urllib3.exceptions import MaxRetryError
 
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
@@ -147,11 +148,17 @@ def test_urllib3_waits_as_long_as_the_provider_asks_for() -> None:
     assert provider.waits_ms[0] >= 1_000
 
 
-def test_urllib3_does_not_reconnect_where_the_design_says_no() -> None:
-    retry, _ = build_urllib3_arguments(retry_changes({"retry_on_network_errors": False}))
-    with urllib3.PoolManager(retries=retry, timeout=1) as pool, pytest.raises(MaxRetryError) as raised:
-        pool.request("GET", "http://127.0.0.1:9/")
-    assert isinstance(raised.value, HTTPError)
+@pytest.mark.parametrize(("reconnects", "attempts"), [(False, 1), (True, 3)])
+def test_urllib3_reconnects_only_where_the_design_says_so(reconnects: bool, attempts: int) -> None:
+    changes = retry_changes({**QUICK, "max_retries": 2, "retry_on_network_errors": reconnects})
+    retry, timeout = build_urllib3_arguments(changes)
+    with socket.socket() as closed_port:
+        # A port that is bound, but doesn't listen, refuses each connection.
+        closed_port.bind(("127.0.0.1", 0))
+        with urllib3.HTTPConnectionPool(*closed_port.getsockname(), retries=retry, timeout=timeout) as pool:
+            with pytest.raises(MaxRetryError):
+                pool.request("GET", "/")
+            assert pool.num_requests == attempts
 
 
 # --- opossum ---

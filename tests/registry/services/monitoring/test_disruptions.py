@@ -42,7 +42,7 @@ from tests.queries import QueryLimit
 from tests.reporting import SLUG
 from tests.telemetry import Calls, observe
 
-pytestmark = pytest.mark.long("sweeps")
+pytestmark = pytest.mark.slow
 GOOD, BAD, IDLE = (100, 0), (100, 100), (0, 0)
 BROKEN, RECOVERED = "Broken: Payment Service in Production", "Recovered: Payment Service in Production"
 
@@ -125,6 +125,7 @@ def test_the_teams_hear_of_an_outage_and_of_its_end(fleet, cora, paul, mia, ivy,
     assert not Disruption.objects.exists()
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("seed", range(3))
 def test_any_course_of_two_contracts_is_told_as_it_happened(fleet, approve, paul, seed):
     approve("refunds")
@@ -143,6 +144,7 @@ def test_any_course_of_two_contracts_is_told_as_it_happened(fleet, approve, paul
         assert list_notices(paul) == expected
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(("good_minutes", "then"), [(0, None), (13, None), (0, IDLE), (2, IDLE), (0, (100, 7))])
 def test_no_recovery_is_told_without_good_calls(fleet, cora, good_minutes, then):
     fleet.run(2, BAD)
@@ -159,6 +161,7 @@ def test_minutes_in_which_the_registry_was_down_are_not_calm(fleet, cora):
     assert list_notices(cora) == [BROKEN]
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("stopped_minutes", [0, 3, 6, 90, 3_000])
 @pytest.mark.parametrize("late_minutes", [0, 2])
 def test_recovered_follows_however_long_the_worker_was_stopped(
