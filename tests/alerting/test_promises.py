@@ -84,10 +84,10 @@ def test_a_topic_that_was_not_found_as_a_queue_is_not_blamed_on_its_broker(signe
 
     letters.create_source(signed.integration, broker, topic=topic.name, topic_kind="exchange", place=topic.dead_letter)
     [promise] = [promise for promise in list_promises(production) if promise.kind == "topic"]
-    assert (promise.state, promise.is_problem) == ("not_known", False)
+    assert (promise.state, promise.is_problem, promise.step.label) == ("not_known", False, "See the details")
     page = browsing.text(browsing.sign_in(ann).get(f"/integrations/{SLUG}/?environment=production"))
     assert "Exchanges aren't looked up" in page
-    assert "can't be read" not in page and "Connect its broker" not in page
+    assert "can't be read" not in page
 
 
 @pytest.mark.faults

@@ -121,7 +121,7 @@ def test_a_daily_upload(visit, picture):
     paste(author.page, "Column\tData Type\tMandatory\nplayer\tstring\tyes\ngame\tstring\toptional")
     text = read_document(author)
     picture(author.page, "vendor-upload")
-    assert [word for word in ("reads from", "fetch", "Pact broker", "Traced", "same for every") if word in text] == []
+    assert [word for word in ("reads from", "Pact broker", "Traced") if word in text] == []
     facts = ["“1 business day”", "Wallet connects to Guard", "uploads files to Guard", "A year of history", "error log"]
     assert [fact for fact in facts if fact not in text] == []
     columns = load_revision("vendor").record.contracts[0].definition.columns

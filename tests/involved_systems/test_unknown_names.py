@@ -92,7 +92,8 @@ def test_an_external_user_is_not_told_that_a_hidden_system_is_unknown(draft, kim
     browser = sign_in(cora)
     assert browser.get("/systems/zebra/").status_code == 404
     assert "matches no system" not in text(browser.get(f"/integrations/{draft.integration.slug}/design/"))
-    assert b">not in the catalog<" not in browser.get("/landscape/").content
+    selection = text(browser.get("/landscape/", {"selected": "zebra"}))
+    assert selection.startswith("zebra System") and "Not in the catalog" not in selection
 
 
 def test_migrating_indexes_the_versions_of_an_earlier_release(draft, kim, ann):

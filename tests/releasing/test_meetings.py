@@ -85,7 +85,7 @@ def test_a_rollback_counts_everywhere(judge, installation):
     judge.take("approve", design=SHORTER)
     assert "was rolled back in Local, and this version has its values." in read_page(installation, "/")
     judge.take("publish", "staging", version=1, by="abe")
-    assert "was live in Local" not in installation.page
+    assert "Release 1.1 in Staging" in installation.page and "went live in Local" not in installation.page
 
 
 def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):

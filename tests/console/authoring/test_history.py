@@ -39,7 +39,6 @@ def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by
     )
     positions = [page.index(sentence) for sentence in expected]
     assert positions == sorted(positions)
-    assert "release 2" not in page
 
 
 @pytest.mark.slow

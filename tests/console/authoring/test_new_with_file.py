@@ -10,6 +10,7 @@ from registry.models import Event, Integration, Revision, System, Team, Upload
 from registry.services.authoring import revisions
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file
 from tests.console.browsing import form, sign_in, text
+from tests.console.marks import read
 from tests.registry.formats.importers.corpus import read_sample
 
 pytestmark = pytest.mark.slow
@@ -97,7 +98,8 @@ def test_the_preview_saves_nothing(browser):
 
 def test_the_preview_asks_for_no_team_of_another_company(browser):
     typed = {"consumer": "Till", "consumer_team": "Checkout", "provider": "Bank"}
-    assert "Team is not stated" not in text(upload_file(browser, STOCK, **typed, is_external="on"))
+    [gaps] = read(upload_file(browser, STOCK, **typed, is_external="on"), "#missing")
+    assert "Contact is not stated" in gaps and "Team is not stated" not in gaps
 
 
 def test_a_refused_form_keeps_the_file(browser):

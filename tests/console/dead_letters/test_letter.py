@@ -217,7 +217,7 @@ def test_binary_body_is_read_only_but_headers_are_editable(
     client, address = sign_in(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address)
     assert "It is not text, so it can't be edited. You can edit the headers." in text(page)
-    assert '<textarea class="code"' not in page.content.decode()
+    assert select(page, "[name=value]") and not select(page, "[name=body]")
     form_data = build_form_data(page, value=["be", "", ""])
     del form_data["body"]
     assert client.post(address, form_data).status_code == 302

@@ -370,6 +370,7 @@ def test_causes_do_not_mention_a_design_that_is_not_in_force(catalog: Any, ann: 
     for error in ("One", "Two"):
         letters.create_letter(source, error_class=error)
     page_text = text(by_ann.get(reverse("source", args=[source.pk])))
+    assert "One" in page_text and "Two" in page_text
     assert "Not covered by the design" not in page_text
 
 

@@ -102,7 +102,7 @@ def test_a_search_that_is_not_understood_offers_no_action(queue, search):
     queue.fail({"body": '{"a": 1}'})
     page = queue.open(search=search)
     assert "The search" in select(page, "[role=alert]")[0].get_text()
-    assert b"/redrive/" not in page.content and "No open messages" not in text(page)
+    assert b"/redrive/" not in page.content and not select(page, ".empty")
 
 
 def test_an_empty_answer_says_how_the_search_was_read(queue):

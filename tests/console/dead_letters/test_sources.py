@@ -235,7 +235,7 @@ def test_non_lead_cannot_define_or_change_sources(approved: Integration, broker:
     page = client.get(reverse("integration-dead-letters", args=[SLUG]))
     assert source.place in text(page)
     assert "Can't be read Nobody answers there." in text(page)
-    assert "Add a source" not in text(page)
+    assert reverse("source-new", args=[SLUG]) not in page.text
     for address in (reverse("source-new", args=[SLUG]), reverse("source-settings", args=[source.pk])):
         assert client.get(address).status_code == 403
         assert client.post(address, READ).status_code == 403

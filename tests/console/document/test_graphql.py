@@ -119,7 +119,7 @@ def test_operations_and_their_settings_are_typed_by_their_real_names(catalog, an
 @pytest.mark.parametrize("listed", [{"name": "charge-pay-pal"}, {"name": "pay", "operation_id": "chargePayPal"}])
 def test_paper_takes_missing_types_and_names_from_the_definition(db, listed):
     printed = repr(list(write_chapters(build_record(operations=[listed, {"name": "gone"}]), {}, {}, SLUG)))
-    assert "mutation chargePayPal" in printed and "not stated not stated" not in printed
+    assert "text='mutation chargePayPal'" in printed and "text='gone'" in printed
 
 
 def test_pictures_promise_nothing_by_name_unless_requests_are_read():

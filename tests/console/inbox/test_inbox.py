@@ -218,10 +218,13 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
         assert len(list_urgent_sources(ops)) == 2
 
 
-def test_inbox_omits_dead_letters_when_none_are_open(approved: Integration, ops: Person) -> None:
-    letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
+def test_inbox_omits_dead_letters_when_none_are_open(approved: Integration, cora: Person) -> None:
+    source = letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
+    letter = letters.create_letter(source, died_at=timezone.now() - timedelta(days=1))
     background.count_depths()
-    assert "Dead letters of" not in text(get_home_page(ops))
+    assert "Dead letters of" in text(get_home_page(cora))
+    ledger.move_all([letter.pk], State.OPEN, State.PARKED, by=cora)
+    assert "Dead letters of" not in text(get_home_page(cora))
 
 
 def test_signers_see_the_author_and_author_sees_signature_count(review, sign, ann, cora):

@@ -253,7 +253,7 @@ def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, r
         page = text(client.post(reverse(action, args=[approved.slug]), {"reason": "Down"}, follow=True))
         assert "in Production until" in page
         assert ("Calls only change for services that fetch" in page) != is_reporting
-    assert "needs review" not in page
+    assert "needs a review" not in page
 
 
 def test_who_to_call_names_an_owner_that_the_design_does_not(approved, ann):

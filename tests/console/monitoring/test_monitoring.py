@@ -55,4 +55,6 @@ def test_the_checks_are_one_click_away(approved: Integration, ann: Person) -> No
 
 def test_a_design_that_is_not_approved_has_no_alerts(draft: object, client: Client, mallory: Person) -> None:
     client.force_login(mallory)
-    assert "alert rules" not in text(client.get(PAGE))
+    page = client.get(PAGE)
+    assert page.status_code == 200
+    assert reverse("integration-alerts", args=["orders-to-payments"]) not in page.text

@@ -89,9 +89,8 @@ def test_the_source_writes_the_file_and_nobody_is_said_to_connect(client, ann):
     [contract] = load_draft("ledger-to-bank").record.contracts
     assert getattr(contract, contract.definition.written_by or "name") == "ledger"
     page = client.get("/integrations/ledger-to-bank/design/").text
-    assert [
-        claim for claim in ("connects to", "downloaded by", "fetches", "direction not stated") if claim in page
-    ] == []
+    assert "receives data from" in page
+    assert "connects to" not in page and "direction not stated" not in page
 
 
 def test_consumer_and_provider_dont_tell_who_writes(client, ann):

@@ -8,6 +8,7 @@ import pytest
 from registry.formats import importers
 from registry.formats.importers.stated_values import keep_stated_values
 from tests.console.browsing import sign_in, text
+from tests.console.marks import select
 
 from .imported import get_current_draft
 from .previews import resubmit, upload_file
@@ -80,4 +81,6 @@ def test_a_publisher_only_reads_its_event_if_the_file_names_its_group(ann, catal
 
 
 def test_what_the_preview_asks_for_is_not_also_a_guess_to_check(ann, catalog):
-    assert "to check" not in text(upload_file(sign_in(ann), describe_channel(subscribe=MESSAGE), "a.json"))
+    page = upload_file(sign_in(ann), describe_channel(subscribe=MESSAGE), "a.json")
+    assert select(page, "input[type=radio][name=described]")
+    assert select(page, "#understood > summary .is-met")

@@ -7,6 +7,7 @@ from registry.models import Revision
 from tests.console.authoring.importing.imported import LIMITED
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import text as read_page
+from tests.console.marks import select
 from tests.registry.formats.importers.documents.document_shapes import CONTRACT
 
 OVERVIEW = "\n\n## 1. Overview\n\nType: Synchronous\n\nCriticality: Low\n\nRTO: 2h"
@@ -37,9 +38,10 @@ def test_unread_text_is_quoted_instead_of_overruled(catalog, client, ann):
 def test_only_a_ticked_value_is_taken_and_its_words_become_the_paragraph(catalog, client, ann):
     client.force_login(ann)
     page = upload_file(client, f"{LIMITED}{OVERVIEW}\n\nPurpose: Pay back.", "a.md")
-    settings, _, questions = read_page(page).partition("Questions")
+    settings = read_page(page).partition("Questions")[0]
     assert "Total timeout: 50 s Total timeout: 50s The total is not agreed." in settings
-    assert "What is its business purpose?" not in questions
+    assert not select(page, "#purpose")
+    assert select(upload_file(client, f"{LIMITED}{OVERVIEW}", "b.md"), "#purpose")
     draft = client.post(page.request["PATH_INFO"], ANSWERS | {"setting": ["11", "x"]}, follow=True)
     document = Revision.objects.get().document
     assert document["overview"]["purpose"] == "Pay back."

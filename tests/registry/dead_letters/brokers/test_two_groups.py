@@ -129,4 +129,4 @@ def test_the_dialog_says_when_the_bindings_leave_the_group_out(groups, broker, o
     assert "2 messages may not reach the consumer that failed" in text(on_call.open_dialog(sign_in(oncall)))
     broker.channel.queue_unbind(broker.queues["mailer"], broker.topic, "#")
     dialog = text(on_call.open_dialog(sign_in(oncall)))
-    assert "names no consumer that would get them" in dialog and "only the consumer that failed can" not in dialog
+    assert "names no consumer that would get them" in dialog and "Only the consumer that failed gets" not in dialog

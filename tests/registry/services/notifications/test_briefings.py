@@ -36,7 +36,7 @@ def test_each_signer_reads_what_changed_since_their_own_round(review, sign, cora
         assert "→ 9 h" in mails[username]
         assert "7 h" not in mails[username]
     assert "7 h → 9 h" in mails["paul"]
-    assert "since you read" not in mails["zoe"]
+    assert "since you last read this version" not in mails["zoe"]
 
 
 def test_open_comments_are_enough_to_request_changes_and_are_mailed(review, ann, cora, paul):
