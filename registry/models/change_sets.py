@@ -37,7 +37,7 @@ class ChangeSetEntry(models.Model):
     """One record of a change set."""
 
     change_set = models.ForeignKey(ChangeSet, on_delete=models.CASCADE, related_name="entries")
-    # Without constraints, because release 0.5.0 deletes proposals and doesn't know this table.
+    # Without constraints, because release 0.5.0 deleted proposals and didn't know this table.
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, db_constraint=False, related_name="+")
     review = models.OneToOneField(
         Review, on_delete=models.DO_NOTHING, db_constraint=False, null=True, related_name="change_set_entry"

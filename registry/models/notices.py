@@ -31,7 +31,7 @@ class Notice(models.Model):
 class InboxWatch(models.Model):
     """A person's tasks at the last check, so that each is announced once."""
 
-    # Without a constraint, because release 0.8.0 doesn't know this table.
+    # Without a constraint, because release 0.8.0 didn't know this table.
     person = models.OneToOneField(Person, on_delete=models.CASCADE, related_name="+", db_constraint=False)
     looked_at = models.DateTimeField()
     known_tasks = models.JSONField(default=dict)

@@ -65,7 +65,7 @@ class Handover(models.Model):
     A trigger applies it to each new row of `IndexedParty`.
     """
 
-    # Without a constraint, because release 0.5.0 doesn't know this table when it deletes a proposal.
+    # Without a constraint, because release 0.5.0 didn't know this table when it deleted a proposal.
     integration = models.ForeignKey(
         Integration, on_delete=models.CASCADE, related_name="handovers", db_constraint=False, db_index=False
     )

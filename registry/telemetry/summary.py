@@ -64,7 +64,6 @@ class Summary:
             "cut_off": round(self.cut_off, 3),
             "unknown": round(self.unknown, 3),
             "waits": [[wait_ms, round(calls, 3)] for wait_ms, calls in sorted(self.waits.items())],
-            "episodes": [],  # Release 0.3.0 expects it, and may run during an upgrade.
         }
 
     def add(self, other: "Summary") -> None:

@@ -1,21 +1,11 @@
-"""Each release can run on today's tables, as it does during an upgrade. `python -m bench.upgrade` runs it."""
+"""The latest releases can run on today's tables, as they do during an upgrade. `python -m bench.upgrade` runs one."""
 
 import pytest
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 
-LAST_MIGRATIONS = {
-    "0.1.0": "0036_what_was_read_through",
-    "0.2.0": "0062_page_indexes",
-    "0.3.0": "0081_documents_and_custom_fields",
-    "0.4.0": "0090_open_enums",
-    "0.5.0": "0104_states_as_columns",
-    "0.6.0": "0116_redrive_results",
-    "0.7.0": "0125_causes_of_findings",
-    "0.8.0": "0133_announced_obstacle",
-    "0.9.0": "0149_search_seen_fields",
-    "0.10.0": "0159_drafts_aside",
-}
+from tests.released.running import LAST_MIGRATIONS
+
 COLUMNS = """
     SELECT table_name, column_name, is_nullable = 'YES', column_default IS NOT NULL OR is_generated <> 'NEVER'
     FROM information_schema.columns WHERE table_schema = 'public'
@@ -34,7 +24,7 @@ def test_released_code_works_with_the_current_columns(db, release):
         cursor.execute(COLUMNS)
         today = {(table, column): rest for table, column, *rest in cursor.fetchall() if table in tables}
     assert [key for key in released_fields if key[0] in tables and key not in today] == [], (
-        "remove them one release later"
+        "keep each column while a release in LAST_MIGRATIONS has it"
     )
     assert [key for key in today.keys() - released_fields.keys() if not any(today[key])] == [], (
         "add db_default or null=True"

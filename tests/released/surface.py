@@ -1,6 +1,7 @@
 """The public interface that other programs rely on, as a list of names.
 
-For a release, `python -m tests.released.surface` adds today's names to `names.json`. It never removes one.
+For a release, `python -m tests.released.surface` adds today's names to `names.json`. It never removes one. It
+also writes today's tasks to `tasks.json`, which names the last release that had each task.
 """
 
 import importlib
@@ -9,6 +10,7 @@ import os
 import pkgutil
 import re
 import sys
+import tomllib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +20,7 @@ from tests.released import sdk_surface
 
 PROJECT = Path(__file__).parents[2]
 RELEASED_NAMES = Path(__file__).with_name("names.json")
+RELEASED_TASKS = Path(__file__).with_name("tasks.json")
 ENVIRONMENT = re.compile(r"""\b(?:env|env_[a-z]+|_load_key|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']""")
 METRIC = re.compile(r"""["'](registry_[a-z0-9_]+)["']""")
 DOCUMENTED_METRIC = re.compile(r"`(registry_[a-z0-9_]*[a-z])[`{]")
@@ -136,31 +139,27 @@ def find_in_sources(pattern: re.Pattern[str], places: Iterable[str]) -> Iterator
 
 
 def collect_value_names() -> dict[str, Iterable[str]]:
-    """Return the names that programs use as values: problem types, events, formats, dialects, tasks and columns."""
-    from celery import current_app
-    from django.apps import apps
-
+    """Return the names that programs use as values: problem types, events, formats and dialects."""
     from api.problems import KINDS as problems
     from registry.formats.dialects import DIALECTS
     from registry.formats.exporters import EXPORTERS
 
     events = importlib.import_module("registry.services.audit.webhook_queue").KINDS
-    for module in pkgutil.walk_packages([str(PROJECT / "registry")], "registry."):
-        if module.name.endswith(".tasks"):
-            importlib.import_module(module.name)
-    columns = [
-        f"{model._meta.db_table}.{field.column}"
-        for model in apps.get_app_config("registry").get_models()
-        for field in model._meta.local_fields
-    ]
     return {
         "problem types": problems,
         "webhook events": events,
         "export formats": [exporter.name for exporter in EXPORTERS],
         "dialects": [dialect.name for dialect in DIALECTS],
-        "tasks": [name for name in current_app.tasks if name.startswith("registry.")],
-        "columns": columns,
     }
+
+
+def list_tasks() -> list[str]:
+    from celery import current_app
+
+    for module in pkgutil.walk_packages([str(PROJECT / "registry")], "registry."):
+        if module.name.endswith(".tasks"):
+            importlib.import_module(module.name)
+    return [name for name in current_app.tasks if name.startswith("registry.")]
 
 
 def record_release() -> None:
@@ -168,6 +167,10 @@ def record_release() -> None:
     for kind, names in collect_surface().items():
         released[kind] = sorted({*released.get(kind, ()), *names})
     RELEASED_NAMES.write_text(json.dumps(released, indent=1, ensure_ascii=False) + "\n")
+
+    version = tomllib.loads((PROJECT / "pyproject.toml").read_text("utf-8"))["project"]["version"]
+    last_release_by_task = json.loads(RELEASED_TASKS.read_text()) | dict.fromkeys(list_tasks(), version)
+    RELEASED_TASKS.write_text(json.dumps(last_release_by_task, indent=1, sort_keys=True) + "\n")
 
 
 if __name__ == "__main__":

@@ -24,7 +24,7 @@ class DraftEdit(models.Model):
         PASSED_OVER = "passed_over"
         """It couldn't be undone, because a colleague has built on it."""
 
-    # Without a constraint, because release 0.5.0 must be able to discard a draft during an upgrade.
+    # Without a constraint, because release 0.5.0 had to be able to discard a draft during an upgrade.
     revision = models.ForeignKey(
         Revision, on_delete=models.CASCADE, related_name="edits", db_constraint=False, db_index=False
     )

@@ -159,7 +159,7 @@ class DeadLetterSource(models.Model):
     unrecognized_at = models.DateTimeField(null=True)
     """When a message was last collected that may be a redriven one, changed beyond recognition."""
     readers = models.JSONField(default=dict, db_default={})
-    """Only release 0.3.0 uses this and `readers_at`, and it may run during an upgrade."""
+    """Unused, like `readers_at`. It stays while a release that selects it may run during an upgrade."""
     readers_at = models.DateTimeField(null=True)
 
     objects = DeadLetterSourceQuerySet.as_manager()

@@ -112,7 +112,7 @@ def _watch(rollout: Rollout, now: datetime) -> None:
     in_force = releases.get_in_force(integration, rollout.environment)
     assert in_force is not None
     if in_force.pk != rollout.release_id:
-        # Releases up to 0.7.0, which still run during an upgrade, leave that to this task.
+        # Releases up to 0.7.0 left that to this task, and an upgraded database may still have such a rollout.
         endings.replace_rollout(rollout, in_force.number, now)
         return
     step = Step(action=Action.COMPLETE_ROLLOUT, environment=rollout.environment, is_automatic=True)
