@@ -43,7 +43,7 @@ def test_one_sdk_skips_what_the_other_has_processed(ledger, tmp_path, languages)
     sdk = install_node_packages().parent
     ledger.execute("CREATE TABLE invoices (event text)")
     program = tmp_path / "Example.java"
-    program.write_text(JAVA % find_example("integration.consumer("))
+    program.write_text(JAVA % find_example("consumer.receive("))
     [example] = [block for block in read_examples("node", "js") if "integration.consumer(" in block]
     commands = {
         "java": ["java", *SMALL_JVM, "-cp", build_java_classpath("spring-boot-starter"), str(program)],

@@ -98,7 +98,7 @@ public final class ConsumerLoop implements Runnable {
   /** A stop ends the wait. */
   void sleep(Duration delay) {
     try {
-      stopRequest.await(delay.toMillis(), TimeUnit.MILLISECONDS);
+      stopRequest.await(delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       LOG.warn("A thread of the consumer was interrupted. Only stop() ends it");
     }

@@ -38,7 +38,8 @@ final class KafkaDelivery {
     }
     message = subscription.buildMessage(record.value(), headers);
     message.key = record.key();
-    if (headers.get(ID_HEADER) != null) {
+    byte[] ownId = headers.get(ID_HEADER);
+    if (ownId != null && ownId.length > 0) {
       message.messageId(message.header(ID_HEADER));
     } else if (subscription.idPlace.equals("message_id")) {
       madeUpId = record.partition() + "-" + record.offset() + "-" + record.timestamp(); // the same in all SDKs
@@ -100,21 +101,22 @@ final class KafkaDelivery {
   }
 
   private ProducerRecord<byte[], byte[]> buildDeadLetter(MessageAnswer answer) {
+    Map<String, Object> newHeaders = new HashMap<>(answer.headers());
+    newHeaders.keySet().removeIf(name -> !name.startsWith(OWN_PREFIX));
+    newHeaders.put("x-registry-partition", record.partition());
+    newHeaders.put("x-registry-offset", record.offset());
+    if (madeUpId != null) { // a redrive has another offset
+      newHeaders.put(ID_HEADER, madeUpId);
+    }
+    // The answer has a repeated name only once, so the other headers come from the record.
     var deadLetter = new ProducerRecord<>(answer.destination(), record.key(), record.value());
     Headers headers = deadLetter.headers();
     for (Header header : record.headers()) {
-      if (!header.key().startsWith(OWN_PREFIX)) {
+      if (!newHeaders.containsKey(header.key())) {
         headers.add(header);
       }
     }
-    Map<String, Object> ownHeaders = new HashMap<>(answer.headers());
-    ownHeaders.keySet().removeIf(name -> !name.startsWith(OWN_PREFIX));
-    ownHeaders.put("x-registry-partition", record.partition());
-    ownHeaders.put("x-registry-offset", record.offset());
-    if (madeUpId != null) { // a redrive has another offset
-      ownHeaders.put(ID_HEADER, madeUpId);
-    }
-    ownHeaders.forEach((name, content) -> headers.add(name, encode(content)));
+    newHeaders.forEach((name, content) -> headers.add(name, encode(content)));
     return deadLetter;
   }
 

@@ -42,6 +42,7 @@ final class KafkaSettings {
       settings.putIfAbsent("enable.idempotence", true);
     }
     settings.putIfAbsent("max.block.ms", ConsumerLoop.ERROR_DELAY.toMillis()); // the wait for a missing topic
+    settings.putIfAbsent("max.request.size", Integer.MAX_VALUE); // the topic decides what is too large
     settings.remove("transactional.id"); // it would fence the service's own producer
     settings.put("key.serializer", ByteArraySerializer.class);
     settings.put("value.serializer", ByteArraySerializer.class);

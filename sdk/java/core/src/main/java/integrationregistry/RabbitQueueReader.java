@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /** Reads one queue of RabbitMQ. The client's own threads send the heartbeats meanwhile. */
 final class RabbitQueueReader implements ConsumerLoop.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(RabbitQueueReader.class);
-  private static final int STOP_CHECK_MS = 100;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
   private static final int CONFIRM_TIMEOUT_MS = 30_000;
   private static final int PERSISTENT = 2;
 
@@ -49,7 +49,7 @@ final class RabbitQueueReader implements ConsumerLoop.Listener {
       channel.abort();
     });
     while (loop.isRunning() && channel.isOpen()) {
-      Delivery delivery = inbox.poll(STOP_CHECK_MS, TimeUnit.MILLISECONDS);
+      Delivery delivery = inbox.poll(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       if (delivery != null) {
         settle(loop, channel, delivery);
       }
@@ -82,7 +82,15 @@ final class RabbitQueueReader implements ConsumerLoop.Listener {
       } catch (Exception e) {
         LOG.error("{}: a message is kept after an error", subscription.topic, e);
       }
-      loop.sleep(delay);
+      sleep(loop, channel, delay);
+    }
+  }
+
+  /** Once the channel is closed, RabbitMQ has taken the message back. */
+  private static void sleep(ConsumerLoop loop, Channel channel, Duration delay) {
+    long dueAt = System.nanoTime() + delay.toNanos();
+    while (loop.isRunning() && channel.isOpen() && dueAt - System.nanoTime() > 0) {
+      loop.sleep(Duration.ofNanos(Math.min(CHECK_INTERVAL.toNanos(), dueAt - System.nanoTime())));
     }
   }
 
