@@ -70,3 +70,17 @@ def test_an_unlisted_version_is_only_refused_where_it_cannot_work(tmp_path: Path
     classpath = build_classpath(OLDEST | {"spring": "6.0.23", "feign": "10.4.0"}, tmp_path)
     answers = make_calls(classpath, "signed", "LiveFilter", "LiveConnector", "LiveFeignClient", "LiveRequestFactory")
     assert answers == [*['{"ok": true}'] * 3, "LiveRequestFactory needs Spring Framework 6.1 or later"]
+
+
+def test_a_loop_names_the_client_that_is_missing_or_too_old(tmp_path: Path) -> None:
+    with_old_kafka = build_classpath(OLDEST, tmp_path)
+    without_kafka = os.pathsep.join(jar for jar in with_old_kafka.split(os.pathsep) if "kafka-clients" not in jar)
+    refusals = run_command(["java", *SMALL_JVM, "-cp", without_kafka, "Loops.java"], SOURCES).splitlines()
+    assert [refusal.removesuffix(" to the service's dependencies") for refusal in refusals] == [
+        "add com.rabbitmq:amqp-client",
+        "add org.apache.kafka:kafka-clients",
+        "add Boot's RabbitMQ starter",
+        "add org.springframework.kafka:spring-kafka",
+    ]
+    refusals = run_command(["java", *SMALL_JVM, "-cp", with_old_kafka, "Loops.java"], SOURCES).splitlines()
+    assert refusals[1] == "ConsumerLoop needs Kafka's client 2.4 or later"
