@@ -2,6 +2,7 @@ package integrationregistry;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import javax.sql.DataSource;
 
 /**
  * Opens a framework's transactions for a {@link LiveConsumer}. The starter has one for Spring.
@@ -15,6 +16,11 @@ public interface ConsumerTransactions<T> {
 
   interface Transaction<T> extends AutoCloseable {
     Connection connection();
+
+    /** Returns where the connection comes from, or null. After a failover, a HikariCP pool is then renewed at once. */
+    default DataSource dataSource() {
+      return null;
+    }
 
     T handlerArgument();
 

@@ -11,11 +11,13 @@ final class JdbcTransaction implements ConsumerTransactions.Transaction<Connecti
   private static final Logger LOG = LoggerFactory.getLogger(JdbcTransaction.class);
   private static final String ACTIVE_TRANSACTION = "25001";
 
+  private final DataSource database;
   private final Connection connection;
   private final boolean wasAutoCommit;
   private boolean isCommitted;
 
   JdbcTransaction(DataSource database) throws SQLException {
+    this.database = database;
     connection = database.getConnection();
     try {
       wasAutoCommit = connection.getAutoCommit();
@@ -38,6 +40,11 @@ final class JdbcTransaction implements ConsumerTransactions.Transaction<Connecti
   @Override
   public Connection connection() {
     return connection;
+  }
+
+  @Override
+  public DataSource dataSource() {
+    return database;
   }
 
   @Override

@@ -203,8 +203,7 @@ public final class LiveConsumer {
       return 0;
     }
     try (var transaction = transactions.begin()) {
-      int deletedCount =
-          Failover.watch(transaction.connection(), connection -> table.deleteOlder(connection, window.get(), group));
+      int deletedCount = Failover.watch(transaction, connection -> table.deleteOlder(connection, window.get(), group));
       transaction.commit(() -> {});
       return deletedCount;
     }

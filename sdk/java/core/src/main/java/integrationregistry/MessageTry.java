@@ -47,7 +47,7 @@ final class MessageTry<T> {
   private Ending runInTransaction(LiveConsumer.Handler<T, ?> handler) throws SQLException {
     try (var transaction = transactions.begin()) {
       Connection connection = transaction.connection();
-      if (!Failover.watch(connection, this::storeClaim)) {
+      if (!Failover.watch(transaction, this::storeClaim)) {
         return new Ending(State.DUPLICATE, null);
       }
       try {

@@ -55,7 +55,7 @@ final class Receiver<T> {
 
   private void createTable() throws SQLException {
     try (var transaction = transactions.begin()) {
-      Failover.watch(transaction.connection(), table::create);
+      Failover.watch(transaction, table::create);
       transaction.commit(() -> {});
     } catch (SQLException e) {
       // In spite of IF NOT EXISTS, PostgreSQL refuses the second of two that create a table at once.

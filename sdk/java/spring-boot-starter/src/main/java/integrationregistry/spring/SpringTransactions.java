@@ -67,6 +67,11 @@ public final class SpringTransactions implements ConsumerTransactions<Transactio
     }
 
     @Override
+    public DataSource dataSource() {
+      return database;
+    }
+
+    @Override
     public TransactionStatus handlerArgument() {
       return status;
     }
