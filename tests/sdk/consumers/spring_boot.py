@@ -1,4 +1,4 @@
-"""Compiles a consumer against Spring Boot, with JPA and RabbitMQ's client."""
+"""Compiles a consumer against Spring Boot, with JPA and the clients of RabbitMQ and Kafka."""
 
 import os
 from functools import cache
@@ -9,6 +9,11 @@ from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.languages import require_java, run_command
 
 SOURCES = Path(__file__).parent / "java"
+STARTERS = {
+    "3": "-Drabbitmq.starter=amqp -Dkafka.group=org.springframework.kafka -Dkafka.artifact=spring-kafka",
+    "4": "-Drabbitmq.starter=rabbitmq -Dkafka.group=org.springframework.boot "
+    "-Dkafka.artifact=spring-boot-starter-kafka",
+}
 
 
 @cache
@@ -18,7 +23,7 @@ def build_classpath(boot_version):
     starter, harness = build_java_classpath("spring-boot-starter").split(os.pathsep)[:2]
     with NamedTemporaryFile() as libraries:
         options = [f"-Dboot.version={boot_version}", f"-Dmdep.outputFile={libraries.name}"]
-        options.append("-Drabbitmq.starter=" + ("amqp" if boot_version.startswith("3") else "rabbitmq"))
+        options += STARTERS[boot_version[0]].split()
         run_command(
             ["mvn", "-q", "-B", "dependency:build-classpath", *options], SOURCES, MAVEN_OPTS=" ".join(SMALL_JVM)
         )

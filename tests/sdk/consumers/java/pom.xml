@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The libraries of a consumer that uses the Java SDK. The tests set boot.version and rabbitmq.starter. -->
+<!-- The libraries of a consumer that uses the Java SDK. The tests set the properties. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>integration-registry</groupId>
@@ -40,6 +40,10 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-${rabbitmq.starter}</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>${kafka.group}</groupId>
+      <artifactId>${kafka.artifact}</artifactId>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>
