@@ -10,6 +10,7 @@ from .consumers.answers import Answer
 from .consumers.consumer import Consumer
 from .consumers.messages import Message, Unprocessable
 from .consumers.outcomes import Outcome
+from .consumers.subscriptions import Subscription
 from .credentials import BearerToken, Credentials
 from .errors import CircuitOpen, LimitReached, NoSettings, OutOfTime, PolicyError
 from .events import forget, process_once, process_once_async, schema
@@ -38,6 +39,7 @@ __all__ = [
     "PolicyError",
     "Registry",
     "Settings",
+    "Subscription",
     "Unprocessable",
     "Unusable",
     "Verdict",

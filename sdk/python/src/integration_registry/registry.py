@@ -20,6 +20,7 @@ from .acceptance import Held
 from .cadence import Backoff, Reconnection
 from .certificates import Cert, Verify
 from .consumers.consumer import Consumer, GroupTopics
+from .consumers.subscriptions import Subscription
 from .errors import NoSettings
 from .events import TABLE
 from .follower import Follower, Keys, Replaced
@@ -56,7 +57,7 @@ class Integration(BaseIntegration):
 
     registry: "Registry"
 
-    def consumer(self, group: str, topics: Iterable[str], *, table: str = TABLE) -> Consumer:
+    def consumer(self, group: str, topics: Iterable[str | Subscription], *, table: str = TABLE) -> Consumer:
         """Return what handles this group's messages. Name all topics that the group reads, also in other processes."""
         return Consumer(self, group, topics, table, self.registry._group_topics.setdefault((group, table), set()))
 

@@ -2,7 +2,8 @@
 
 import logging
 import re
-from collections.abc import Awaitable, Callable, Iterable
+import threading
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from random import SystemRandom
 from typing import Any
 from uuid import UUID
@@ -10,12 +11,15 @@ from uuid import UUID
 from ..claims import Claim, build_deletion, validate_table
 from ..drivers import Statement
 from ..integration import Integration
+from ..loops.connections import Database
+from ..loops.running import Handler, Listener, Loop, explain_missing_client
 from ..settings import Topic
 from .answers import Answer
 from .databases import create_async_transaction, create_transaction
 from .decisions import RETURNS_HEADER, Decision
 from .messages import Message, read_identity
 from .outcomes import TRY_HEADER, Outcome, TryNumber, build_failure_headers, parse_try_number
+from .subscriptions import Subscription, list_subscriptions
 from .tries import Stage, Try
 
 EventId = str | bytes | int | UUID | None
@@ -31,10 +35,16 @@ class Consumer:
     """Create it with `integration.consumer`. Threads and tasks may share it, each with its own connection."""
 
     def __init__(
-        self, integration: Integration, group: str, topics: Iterable[str], table: str, group_topics: GroupTopics
+        self,
+        integration: Integration,
+        group: str,
+        topics: Iterable[str | Subscription],
+        table: str,
+        group_topics: GroupTopics,
     ) -> None:
         self.group = group
-        self.topics = (topics,) if isinstance(topics, str) else tuple(topics)
+        self._subscriptions = list_subscriptions(topics)
+        self.topics = tuple(subscription.topic for subscription in self._subscriptions)
         if not group or len(group) > MAX_GROUP_LENGTH:
             raise ValueError(f"the name of a group needs 1 to {MAX_GROUP_LENGTH} characters")
         if not self.topics or not all(self.topics):
@@ -43,6 +53,37 @@ class Consumer:
         self._unknown_topics: set[str] = set()
         self._group_topics = group_topics
         group_topics.update([(integration, topic) for topic in self.topics])
+        self._stopping = threading.Event()
+
+    def run_kafka(self, settings: Mapping[str, Any], database: Any, handler: Handler) -> None:
+        """Call `handler(database, message)` for each message, until `stop`, SIGTERM or SIGINT.
+
+        `settings` are those of confluent-kafka, such as "bootstrap.servers". `database` is Django's `connection`, or a
+        function that opens a connection or a Session.
+        """
+        with explain_missing_client("kafka"):
+            from ..loops.kafka import KafkaListener
+
+        self._run([KafkaListener(settings, self.group, self._subscriptions)], database, handler)
+
+    def run_rabbitmq(self, url: Any, database: Any, handler: Handler) -> None:
+        """Do the same with RabbitMQ's URL, or with pika's ConnectionParameters. Each queue gets a thread."""
+        with explain_missing_client("rabbitmq"):
+            from ..loops.rabbitmq import QueueListener
+
+        self._run([QueueListener(url, subscription) for subscription in self._subscriptions], database, handler)
+
+    def run_redis(self, url: str, database: Any, handler: Handler, *, member: str) -> None:
+        """Do the same with Redis Streams. Each process needs its own `member`, and keeps it after a restart."""
+        with explain_missing_client("redis"):
+            from ..loops.redis_streams import StreamListener
+
+        listeners = [StreamListener(url, self.group, member, subscription) for subscription in self._subscriptions]
+        self._run(listeners, database, handler)
+
+    def stop(self) -> None:
+        """End this consumer's loops for good, as soon as their handlers have returned."""
+        self._stopping.set()
 
     def receive(self, database: Any, message: Message, handler: Callable[[Any], object]) -> Answer:
         """Run `handler(database)` as `handle` does, and say what to do with the message. Also reports a redrive.
@@ -50,13 +91,18 @@ class Consumer:
         Only a mistake in the program is raised, such as a missing table or an open transaction. Keep the message then,
         and also if publishing fails, and ask again later.
         """
+        return self._receive(lambda: database, message, handler)
+
+    def _receive(self, connect: Callable[[], Any], message: Message, handler: Callable[[Any], object]) -> Answer:
+        """A loop connects within the try, so that a database that can't be reached is judged like any other outage."""
         self._check_topic(message.topic)
         decision, current_try = Decision(self._integration, self.group, message), Try()
-        if publication := decision.repeat_publication() or self._rescue(decision, message):
+        if publication := self._find_publication(decision, message):
             return publication
         try:
             claim = self._build_claim(*read_identity(message), is_combined=True)
             current_try.stage = Stage.CLAIMING
+            database = connect()
             current_try.run(create_transaction(database), claim, lambda: handler(database))
         except Exception as error:
             if answer := decision.judge_failure(error, current_try, _find_topic(self._integration, message.topic)):
@@ -70,7 +116,7 @@ class Consumer:
         """Do the same with an AsyncSession of SQLAlchemy, or an AsyncConnection of psycopg."""
         self._check_topic(message.topic)
         decision, current_try = Decision(self._integration, self.group, message), Try()
-        if publication := decision.repeat_publication() or self._rescue(decision, message):
+        if publication := self._find_publication(decision, message):
             return publication
         try:
             claim = self._build_claim(*read_identity(message), is_combined=True)
@@ -149,10 +195,16 @@ class Consumer:
         deletion = self._build_deletion()
         return await create_async_transaction(database).run_alone(deletion) if deletion else 0
 
-    def _rescue(self, decision: Decision, message: Message) -> Answer | None:
-        if RETURNS_HEADER not in message.headers:
-            return None
-        return decision.rescue(_find_topic(self._integration, message.topic))
+    def _run(self, listeners: Sequence[Listener], database: Any, handler: Handler) -> None:
+        Loop(self._receive, self.forget, Database(database, self._table), handler, self._stopping).run(listeners)
+
+    def _find_publication(self, decision: Decision, message: Message) -> Answer | None:
+        """Return the answer for a message that has to be published without another try."""
+        if message._progress.publication:
+            return decision.repeat_publication(_find_topic(self._integration, message.topic))
+        if RETURNS_HEADER in message.headers:
+            return decision.rescue(_find_topic(self._integration, message.topic))
+        return None
 
     def _build_deletion(self) -> Statement | None:
         windows = []

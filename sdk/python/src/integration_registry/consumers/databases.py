@@ -61,5 +61,13 @@ def _find_kind(database_class: type) -> str | None:
     return None
 
 
+def is_django_connection(database: Any) -> bool:
+    return _find_kind(database.__class__) == "django"
+
+
+def is_driver_connection(database: Any) -> bool:
+    return _find_kind(database.__class__) in ("driver", "async driver")
+
+
 def _unwrap_scope(session: Any) -> Any:
     return session() if callable(session) else session

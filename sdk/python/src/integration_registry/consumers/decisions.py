@@ -2,6 +2,7 @@
 
 import logging
 import re
+from dataclasses import replace
 from random import SystemRandom
 from typing import Any, Literal
 
@@ -35,10 +36,18 @@ class Decision:
         self._integration, self._group = integration, group
         self._message, self._progress = message, message._progress
 
-    def repeat_publication(self) -> Answer | None:
+    def repeat_publication(self, topic: Topic | None) -> Answer | None:
         """Whoever asks again after "publish" has failed to publish. Another try would be one too many."""
-        if publication := self._progress.publication:
-            self._postpone("dead_letter" if publication.reason == "dead_letter" else "error")
+        publication = self._progress.publication
+        if publication is None:
+            return None
+        if publication.reason != "dead_letter":
+            self._postpone("error")
+            return publication
+        self._postpone("dead_letter")
+        # A release may have corrected the name of a queue that doesn't exist.
+        if topic and topic.dead_letter and topic.dead_letter != publication.destination:
+            return self._publish(replace(publication), topic.dead_letter)
         return publication
 
     def rescue(self, topic: Topic | None) -> Answer | None:

@@ -74,6 +74,10 @@ class DjangoTransaction(Transaction):
             self._connection.set_rollback(True)
             self._leave_block()
 
+    def drop_connection(self) -> None:
+        """Django's own `close` would return it to a pool."""
+        self._driver_connection.close()
+
     def has_lost_connection(self, error: BaseException) -> bool:
         return not self._has_committed and bool(getattr(self._driver_connection, "closed", False))
 

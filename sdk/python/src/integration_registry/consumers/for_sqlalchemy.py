@@ -59,6 +59,9 @@ class SessionTransaction(Transaction):
             if remaining := self._session.get_transaction():
                 remaining.close()
 
+    def drop_connection(self) -> None:
+        self._connection.invalidate()
+
     def has_lost_connection(self, error: BaseException) -> bool:
         return bool(getattr(error, "connection_invalidated", False))
 
@@ -86,6 +89,9 @@ class AsyncSessionTransaction(AsyncTransaction):
 
     async def roll_back(self) -> None:
         await self._session.run_sync(lambda _: self._steps.roll_back())
+
+    async def drop_connection(self) -> None:
+        await self._session.run_sync(lambda _: self._steps.drop_connection())
 
     async def run_alone(self, statement: Statement) -> int:
         return int(await self._session.run_sync(lambda _: self._steps.run_alone(statement)))

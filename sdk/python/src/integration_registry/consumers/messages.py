@@ -39,8 +39,7 @@ class Message:
         queue: str | None = None,
         routing_key: str | None = None,
     ) -> None:
-        if not _ID_PLACE.fullmatch(id_from):
-            raise ValueError(f"id_from is {id_from!r}: use cloudevents, message_id, header:NAME or body:PATH")
+        check_id_place(id_from)
         self.topic, self.body = topic, body
         self.headers = {decode(name): content for name, content in dict(headers).items()} if headers else {}
         self.id_from, self.message_id, self.source = id_from, message_id, source
@@ -67,6 +66,11 @@ class Progress:
     def forget_document(self) -> None:
         """A handler that failed may have changed it."""
         self.document = _UNREAD
+
+
+def check_id_place(id_from: str) -> None:
+    if not _ID_PLACE.fullmatch(id_from):
+        raise ValueError(f"id_from is {id_from!r}: use cloudevents, message_id, header:NAME or body:PATH")
 
 
 def read_identity(message: Message) -> tuple[object, object]:

@@ -33,6 +33,9 @@ class Transaction(ABC):
         for statement in claim.list_statements(self):
             self.execute(statement)
 
+    def drop_connection(self) -> None:  # noqa: B027 - a plain connection can only be replaced by its owner
+        """Make the framework open a new connection for the next transaction."""
+
     def run_handler(self, handler: Callable[[], object]) -> object:
         return handler()
 
@@ -77,6 +80,9 @@ class AsyncTransaction(ABC):
     async def run_alone(self, statement: Statement) -> int: ...
     @abstractmethod
     def has_lost_connection(self, error: BaseException) -> bool: ...
+
+    async def drop_connection(self) -> None:  # noqa: B027 - a plain connection can only be replaced by its owner
+        """Make the framework open a new connection for the next transaction."""
 
     async def try_to_roll_back(self) -> None:
         """A cancelled scope of anyio would cancel the rollback too, and the claim would stay locked."""

@@ -6,6 +6,7 @@ from contextlib import suppress
 from enum import Enum, auto
 
 from ..claims import Claim
+from .outages import is_read_only
 from .transactions import AsyncTransaction, Transaction
 
 _COMMITTED_BY_HANDLER = (
@@ -45,6 +46,9 @@ class Try:
                 self.stage = Stage.COMMITTING
             transaction.commit()
         except BaseException as error:
+            if self.stage is Stage.CLAIMING and is_read_only(error):
+                with suppress(Exception):
+                    transaction.drop_connection()
             with suppress(Exception):
                 transaction.roll_back()
             if self._needs_lookup(error):
@@ -71,6 +75,9 @@ class Try:
                 self.stage = Stage.COMMITTING
             await transaction.commit()
         except BaseException as error:
+            if self.stage is Stage.CLAIMING and is_read_only(error):
+                with suppress(Exception):
+                    await transaction.drop_connection()
             await transaction.try_to_roll_back()
             if self._needs_lookup(error):
                 is_stored = None

@@ -1,0 +1,1 @@
+"""Reads a broker until the consumer is stopped, and does what `receive` answers."""

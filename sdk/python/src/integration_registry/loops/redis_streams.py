@@ -1,0 +1,92 @@
+"""Reads one stream of Redis or Valkey. The event is in the field "body", and a waiting entry stays pending."""
+
+import time
+from dataclasses import dataclass
+from typing import Any
+
+from redis import Redis, ResponseError
+
+from ..consumers.messages import Message
+from ..consumers.subscriptions import Subscription
+from .running import PAUSE_S, POLL_S, Loop, log
+
+FIRST_PENDING, NEW = b"0", b">"
+BATCH_SIZE = 10
+
+
+@dataclass(slots=True)
+class Entry:
+    position: bytes
+    message: Message
+    due_at: float = 0.0
+
+
+class StreamListener:
+    def __init__(self, url: str, group: str, member: str, subscription: Subscription) -> None:
+        if not member:
+            raise ValueError("member is empty: each process needs its own name")
+        self._broker: Any = Redis.from_url(url, socket_timeout=30)
+        self._group, self._member, self._subscription = group, member, subscription
+
+    def listen(self, loop: Loop) -> None:
+        with self._broker:
+            self._create_group()
+            unsettled: list[Entry] = []
+            start = FIRST_PENDING  # what this member left unacknowledged comes before new entries
+            while not loop.stopping.is_set():
+                entries = self._read(start)
+                start = entries[-1].position if entries and start != NEW else NEW
+                waiting = []
+                for entry in unsettled + entries:
+                    if entry.due_at > time.monotonic() or not self._settle(loop, entry):
+                        waiting.append(entry)
+                unsettled = waiting
+
+    def _create_group(self) -> None:
+        try:
+            self._broker.xgroup_create(self._subscription.topic, self._group, id="0", mkstream=True)
+        except ResponseError as error:
+            if "BUSYGROUP" not in str(error):
+                raise
+
+    def _read(self, start: bytes) -> list[Entry]:
+        topic, id_from, is_ordered = self._subscription.topic, self._subscription.id_from, self._subscription.is_ordered
+        count = 1 if is_ordered else BATCH_SIZE
+        streams = self._broker.xreadgroup(self._group, self._member, {topic: start}, count, round(POLL_S * 1_000))
+        entries = []
+        for position, fields in _unwrap_stream(streams):
+            message_id = fields.setdefault(b"message_id", position)  # a redrive keeps it
+            body = fields.get(b"body")
+            message = Message(topic, body, fields, id_from=id_from, is_ordered=is_ordered, message_id=message_id)
+            entries.append(Entry(position, message))
+        return entries
+
+    def _settle(self, loop: Loop, entry: Entry) -> bool:
+        """Return whether the entry is acknowledged."""
+        while not loop.stopping.is_set():
+            try:
+                answer = loop.ask(entry.message)
+                if answer.action == "wait" and answer.holds_others:
+                    loop.stopping.wait(answer.delay_s)
+                    continue
+                if answer.action == "wait":
+                    entry.due_at = time.monotonic() + answer.delay_s
+                    return False
+                if answer.action == "publish":
+                    self._broker.xadd(answer.destination, answer.headers)
+                self._broker.xack(entry.message.topic, self._group, entry.position)
+                return True
+            except Exception:
+                log.exception("a message of %s is kept", entry.message.topic)
+                loop.stopping.wait(PAUSE_S)
+        return False
+
+
+def _unwrap_stream(streams: Any) -> Any:
+    """With ?protocol=3 in the URL, the answer is {name: [entries]}. Otherwise it is [[name, entries]]."""
+    if not streams:
+        return []
+    if isinstance(streams, dict):
+        [[entries]] = streams.values()
+        return entries
+    return streams[0][1]

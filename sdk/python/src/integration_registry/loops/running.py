@@ -1,0 +1,124 @@
+"""What the loops of all brokers share: threads, reconnecting, forgetting old IDs, and stopping."""
+
+import inspect
+import logging
+import signal
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from ..consumers.answers import Answer
+from ..consumers.messages import Message
+from .connections import Database
+
+Handler = Callable[[Any, Message], object]
+"""Gets the connection or session, and the message."""
+PAUSE_S = 5
+"""After an error of the broker, or a mistake in the program."""
+POLL_S = 0.2
+"""How long a loop waits for a message before it looks whether it has been stopped."""
+FIRST_FORGET_S, FORGET_EVERY_S = 60, 3_600
+
+log = logging.getLogger("integration_registry")
+
+
+class Listener(Protocol):
+    def listen(self, loop: "Loop") -> None:
+        """Connect, and settle messages until the loop stops or the connection ends."""
+
+
+@dataclass(frozen=True)
+class Loop:
+    receive: Callable[[Callable[[], Any], Message, Callable[[Any], object]], Answer]
+    forget: Callable[[Any], int]
+    database: Database
+    handler: Handler
+    stopping: threading.Event
+
+    def run(self, listeners: Sequence[Listener]) -> None:
+        if inspect.iscoroutinefunction(self.handler):
+            raise TypeError("a loop's handler can't be asynchronous: use receive_async in a loop of your own")
+        with _stop_at_signal(self.stopping), ThreadPoolExecutor(len(listeners) + 1, "registry-consumer") as threads:
+            tasks = [threads.submit(self._keep_listening, listener) for listener in listeners]
+            tasks.append(threads.submit(self._keep_forgetting))
+            try:
+                for task in tasks:
+                    task.result()
+            finally:
+                self.stopping.set()
+
+    def ask(self, message: Message) -> Answer:
+        try:
+            answer = self.receive(self.database.connect, message, lambda database: self.handler(database, message))
+        except Exception:
+            self.database.disconnect()
+            raise
+        if answer.reason == "database_unavailable":
+            self.database.disconnect()
+        return answer
+
+    def _keep_listening(self, listener: Listener) -> None:
+        try:
+            while not self.stopping.is_set():
+                try:
+                    listener.listen(self)
+                except Exception:
+                    log.exception("the connection to the broker has failed")
+                self.stopping.wait(PAUSE_S)
+        finally:
+            # A handler may raise SystemExit. The other threads must not go on without this one.
+            self.stopping.set()
+            self.database.disconnect()
+
+    def _keep_forgetting(self) -> None:
+        """The first connection creates the table, and shows a wrong address before any message has arrived."""
+        self._use_database(lambda _: None, "the table of processed events isn't ready")
+        pause_s = FIRST_FORGET_S
+        while not self.stopping.wait(pause_s):
+            self._use_database(self.forget, "old IDs could not be deleted")
+            pause_s = FORGET_EVERY_S
+
+    def _use_database(self, work: Callable[[Any], object], failure: str) -> None:
+        try:
+            work(self.database.connect())
+        except Exception as error:
+            log.warning("%s: %s", failure, error)
+        finally:
+            self.database.disconnect()
+
+
+@contextmanager
+def explain_missing_client(extra: str) -> Iterator[None]:
+    try:
+        yield
+    except ImportError as error:
+        advice = f'pip install "integration-registry-sdk[{extra}]"'
+        raise ImportError(f"the broker's client is missing or too old ({error}): {advice}") from error
+
+
+@contextmanager
+def _stop_at_signal(stopping: threading.Event) -> Iterator[None]:
+    """A second signal goes to the service's own handler, so that a handler that hangs can still be ended."""
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    earlier_handlers = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
+
+    def restore_handlers() -> None:
+        for number, handler in earlier_handlers.items():
+            signal.signal(number, signal.SIG_DFL if handler is None else handler)
+
+    def stop(*_: object) -> None:
+        restore_handlers()
+        if not stopping.is_set():
+            stopping.set()
+
+    for number in earlier_handlers:
+        signal.signal(number, stop)
+    try:
+        yield
+    finally:
+        restore_handlers()
