@@ -69,7 +69,7 @@ SQS_HEADERS = (
     OriginHeader("deadletterqueuesourcearn", parse=_parse_arn),
 )
 LIBRARY_HEADERS = (
-    OriginHeader(sdks.TOPIC),
+    OriginHeader(sdks.TOPIC, sdks.PARTITION),
     OriginHeader("kafka_dlt-original-topic", "kafka_dlt-original-partition"),
     OriginHeader("kafka_original-topic", "kafka_original-partition"),
     OriginHeader("__connect.errors.topic", "__connect.errors.partition"),

@@ -4,6 +4,7 @@ from .base import MAX_STACK_LENGTH, Failure, Family, HeaderFields, join_parts, p
 
 TOPIC, GROUP = "x-registry-topic", "x-registry-group"
 QUEUE, ROUTING_KEY = "x-registry-queue", "x-registry-routing-key"
+PARTITION, OFFSET = "x-registry-partition", "x-registry-offset"
 REPORTS_GROUP = "x-registry-reports-group"
 """Present if the consumer names its group when it reports a redriven message as processed."""
 NO_ID = "the message has no ID in "
@@ -24,9 +25,15 @@ def _parse(fields: HeaderFields) -> Failure:
         origin=fields.get_text(QUEUE) or fields.get_text(TOPIC),
         route=_describe_route(fields),
         consumer=fields.get_text(GROUP),
+        origin_position=_describe_position(fields),
         died_at=fields.get_time("x-registry-failed-at"),
         attempts=parse_count(fields.get_value("x-registry-tries")),
     )
+
+
+def _describe_position(fields: HeaderFields) -> str:
+    partition, offset = fields.get_text(PARTITION), fields.get_text(OFFSET)
+    return join_parts(partition and f"partition {partition}", offset and f"offset {offset}")
 
 
 def _describe_route(fields: HeaderFields) -> str:
@@ -41,7 +48,7 @@ FAMILIES = (
         "the registry's SDK",
         (
             *("x-registry-error-class", "x-registry-error-message", "x-registry-error-stack"),
-            *(TOPIC, GROUP, REPORTS_GROUP, "x-registry-failed-at", "x-registry-tries"),
+            *(TOPIC, GROUP, PARTITION, OFFSET, REPORTS_GROUP, "x-registry-failed-at", "x-registry-tries"),
         ),
         _parse,
     ),
