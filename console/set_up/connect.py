@@ -20,7 +20,8 @@ from console.forms.common import get_form_status
 from console.integration import subject
 from console.requests import PageRequest
 from console.set_up import snippets
-from console.set_up.subscriptions import list_subscriptions
+from console.set_up.consumer_steps import LOOPS, list_addresses, list_consumer_steps
+from console.set_up.subscriptions import Subscription, find_broker_kind, list_subscriptions
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
@@ -49,7 +50,8 @@ class ConnectForm(forms.Form):
         self.subscription = None
         has_contract = calls or self.contract.name == request.GET.get("contract", "")
         if self.subscriptions and (request.GET.get("group") or not has_contract):
-            self.subscription = min(self.subscriptions, key=lambda own: own.group != request.GET.get("group"))
+            group, broker = request.GET.get("group"), request.GET.get("broker")
+            self.subscription = min(self.subscriptions, key=lambda own: (own.group != group, own.broker != broker))
             self.contract = Contract(consumer=self.subscription.system)
         served = Release.objects.filter(integration=integration).values("environment")
         environments = Environment.objects.annotate(is_served=Q(pk__in=served))
@@ -114,20 +116,36 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     if is_poll:
         return render(request, "console/set_up/first_report.html", context)
     url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/")
-    provider_url = _build_provider_url(contract, environment)
     if form.subscription:
-        steps_by_language = snippets.list_consumer_steps(slug, form.subscription, url)
+        context |= _describe_broker(request, form.subscription, environment)
+        steps_by_language = list_consumer_steps(slug, form.subscription, context["broker_kind"], url)
+        addresses = list_addresses(context["broker_kind"])
     else:
         steps_by_language = snippets.list_steps(slug, contract, url)
+        addresses = {"PROVIDER_URL": _build_provider_url(contract, environment)}
     context |= {
         "contracts": form.contracts,
         "subscriptions": form.subscriptions,
         "has_choice": len(form.contracts) + len(form.subscriptions) > 1,
+        "has_several_brokers": len({own.broker for own in form.subscriptions}) > 1,
         "form": form if permissions.may_issue_tokens(by) else None,
-        "variables": snippets.build_variables(slug, url, secret or "paste the token here", provider_url),
+        "variables": snippets.build_variables(slug, url, secret or "paste the token here", addresses),
         "steps_by_language": steps_by_language,
     }
     return render(request, "console/set_up/connect.html", context, status=get_form_status(form))
+
+
+def _describe_broker(
+    request: PageRequest, subscription: Subscription, environment: Environment | None
+) -> dict[str, Any]:
+    """If the broker isn't connected, the person says what it is."""
+    if kind := find_broker_kind(subscription, environment):
+        return {"broker_kind": kind}
+    choices = {own.value: own.label for own in LOOPS} | {"other": "Another broker"}
+    kind = request.GET.get("kind", "")
+    if kind not in choices:
+        kind = ""
+    return {"broker_kind": kind, "broker_choices": choices}
 
 
 def _build_provider_url(contract: Contract, environment: Environment | None) -> str:
