@@ -1,19 +1,31 @@
 """A topic that two groups read, as its producer and an operator see it."""
 
 import signal
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from typing import Any
 from uuid import uuid4
 
+import confluent_kafka
 import pika
 import redis
+from confluent_kafka.admin import AdminClient
+from confluent_kafka.cimpl import NewTopic
 
+POLL_INTERVAL_MS = 6_000
+KAFKA_SETTINGS = {
+    "max.poll.interval.ms": str(POLL_INTERVAL_MS),
+    "session.timeout.ms": "5000",
+    "heartbeat.interval.ms": "500",
+}
+"""Each program gives these to its client, so that a delay can outlast the poll interval, and a kill is soon noticed."""
 QUORUM = {"x-queue-type": "quorum"}
 ROUTING_KEY = "order.placed"
 
 
 class Exchange:
     """A topic exchange, with a default quorum queue for each group."""
+
+    kind = "rabbitmq"
 
     def __init__(self, server):
         self.server, self.url = server, server.url
@@ -62,6 +74,8 @@ class Exchange:
 
 
 class Stream:
+    kind = "redis-streams"
+
     def __init__(self, server):
         self.server, self.url = server, server.url
         self.topic, self.dead_letter = "orders", "orders.dlq"
@@ -87,3 +101,64 @@ class Stream:
         self.client.connection_pool.disconnect()
         self.server.stop()
         self.server.start()
+
+
+class PartitionedTopic:
+    """A topic of Kafka with three partitions. The broker creates no topic by itself."""
+
+    kind = "kafka"
+
+    def __init__(self, server):
+        self.server, self.url = server, server.url
+        self.topic = f"orders.{uuid4().hex[:8]}"
+        self.dead_letter = f"{self.topic}.dlq"
+        self.settings = {"bootstrap.servers": self.url, "log_level": 0}
+        self.admin, self.producer = AdminClient(self.settings), confluent_kafka.Producer(self.settings)
+        self.admin.create_topics([NewTopic(self.topic, 3)])[self.topic].result()
+        self.repair_dead_letter_queue()
+
+    def name_queue(self, group):
+        return self.topic
+
+    def publish(self, *bodies, headers=None, key="north", partition=1):
+        errors = []
+        for body in bodies:
+            self.producer.produce(
+                self.topic, body, key, partition, headers=headers, on_delivery=lambda error, _: errors.append(error)
+            )
+        self.producer.flush(60)
+        assert errors == [None] * len(bodies)
+
+    def read_dead_records(self):
+        settings = self.settings | {"group.id": "operator", "enable.partition.eof": True, "fetch.wait.max.ms": 10}
+        records = []
+        with closing(confluent_kafka.Consumer(settings)) as consumer:
+            consumer.assign([confluent_kafka.TopicPartition(self.dead_letter, 0, confluent_kafka.OFFSET_BEGINNING)])
+            while (record := consumer.poll(5)) is not None and not record.error():
+                records.append(record)
+        return records
+
+    def read_dead_letters(self):
+        letters = []
+        for record in self.read_dead_records():
+            letters.append((record.value().decode(), {name: text.decode() for name, text in record.headers()}))
+        return letters
+
+    def read_committed_offset(self, group, partition):
+        with closing(confluent_kafka.Consumer(self.settings | {"group.id": group})) as consumer:
+            [position] = consumer.committed([confluent_kafka.TopicPartition(self.topic, partition)], 30)
+        return max(0, position.offset)
+
+    def count_members(self, group):
+        """Only those that read a partition of this topic."""
+        members = self.admin.describe_consumer_groups([group])[group].result().members
+        return sum(any(own.topic == self.topic for own in member.assignment.topic_partitions) for member in members)
+
+    def break_dead_letter_queue(self):
+        self.admin.delete_topics([self.dead_letter])[self.dead_letter].result()
+
+    def repair_dead_letter_queue(self):
+        self.admin.create_topics([NewTopic(self.dead_letter, 1)])[self.dead_letter].result()
+
+    def restart(self):
+        self.server.restart(signal.SIGTERM)

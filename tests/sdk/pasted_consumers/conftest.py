@@ -1,19 +1,21 @@
 import os
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from types import SimpleNamespace
 
 import pytest
 from sdk_contract.registry import Registry
 
 from server.launching.embedded import Valkey, find_postgres_bin
 from tests.postgres_servers import run_postgres
-from tests.registry.dead_letters.brokers.servers import RabbitMQ
-from tests.sdk.pasted_consumers.brokers import Exchange, Stream
+from tests.registry.dead_letters.brokers.servers import RESTARTS, RabbitMQ, run_real_kafka
+from tests.sdk.pasted_consumers.brokers import Exchange, PartitionedTopic, Stream
 from tests.sdk.pasted_consumers.programs import BUILDERS
 from tests.sdk.pasted_consumers.services import Service
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 RABBITMQ_PREFIX = CACHE / "integration-registry/test-tools/rabbitmq-4.2"
+KAFKA_RULES = "auto.create.topics.enable=false\ngroup.min.session.timeout.ms=1000\n"
 
 
 @pytest.fixture(scope="module")
@@ -37,6 +39,13 @@ def rabbitmq(tmp_path_factory):
             server.stop()
 
 
+@pytest.fixture(scope="module")
+def kafka(tmp_path_factory):
+    home = tmp_path_factory.mktemp("kafka")
+    with run_real_kafka(home, KAFKA_RULES) as (url, _):
+        yield SimpleNamespace(url=url, restart=RESTARTS[home / "kafka.log"])
+
+
 @pytest.fixture
 def stream(tmp_path):
     with TemporaryDirectory() as home:
@@ -55,7 +64,11 @@ def program(request):
 
 @pytest.fixture
 def broker(program, request):
-    return request.getfixturevalue("stream") if program == "redis" else Exchange(request.getfixturevalue("rabbitmq"))
+    if program.endswith("-kafka"):
+        return PartitionedTopic(request.getfixturevalue("kafka"))
+    if program.endswith("-redis"):
+        return request.getfixturevalue("stream")
+    return Exchange(request.getfixturevalue("rabbitmq"))
 
 
 @pytest.fixture

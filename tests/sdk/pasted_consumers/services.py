@@ -1,23 +1,23 @@
 """A consumer group that runs the page's lines. Its own table says what happened."""
 
 import os
-import re
 import signal
 import time
+from contextlib import contextmanager
 from itertools import chain
 from urllib.parse import urlsplit
 
 import psycopg
-from integration_registry import schema
 from sdk_contract.registry import INTEGRATION, TOKEN
 
-from console.set_up.snippets import list_consumer_steps
+from console.set_up.consumer_steps import list_consumer_steps
 from console.set_up.subscriptions import list_subscriptions
 from registry.design.record import DesignRecord
 from server.launching.embedded import find_postgres_bin
 from server.launching.processes import Process, kill_group, spawn
 from server.places import PROJECT
 from tests.postgres_servers import stop_postgres_meanwhile
+from tests.sdk.pasted_consumers.editing import rename_queues
 
 TABLES = """
 CREATE SEQUENCE failures;
@@ -40,7 +40,8 @@ class Service:
     def __init__(self, group, build, broker, registry, postgres_url, folder):
         self.group, self.build, self.broker, self.folder = group, build, broker, folder / group
         self.folder.mkdir()
-        self.process: Process | None = None
+        self.processes: list[Process] = []
+        self.admin_url = postgres_url
         self.port = urlsplit(postgres_url).port
         self.url = f"postgresql://127.0.0.1:{self.port}/postgres?user={group}&password=password"
         self.variables = {
@@ -61,7 +62,7 @@ class Service:
         with psycopg.connect(postgres_url) as connection:
             connection.execute(f"DROP SCHEMA IF EXISTS {group} CASCADE; DROP USER IF EXISTS {group}")
             connection.execute(f"CREATE USER {group} SUPERUSER PASSWORD 'password'; CREATE SCHEMA {group}")
-        self.execute(TABLES + schema())
+        self.execute(TABLES)
 
     def paste(self, *, ordering="none", envelope="cloudevents"):
         """Only the handler and the name of the queue differ from the page."""
@@ -72,21 +73,33 @@ class Service:
             "ordering": [{"topic": topic, "guarantee": ordering}],
         }
         [subscription] = list_subscriptions(DesignRecord.model_validate(document))
-        steps = chain(*list_consumer_steps(INTEGRATION, subscription, self.variables["REGISTRY_URL"]).values())
-        prefix = self.broker.name_queue(self.group).removesuffix(topic)
-        blocks = {step.name: re.sub(r'queues?\W+"(?=orders)', rf"\g<0>{prefix}", step.code) for step in steps}
-        self.command = self.build(blocks, self.folder)
-        self.command[-2] = self.command[-2].replace("test-classes", "classes")  # these silence Java's log
+        steps = list_consumer_steps(INTEGRATION, subscription, self.broker.kind, self.variables["REGISTRY_URL"])
+        self.command = self.compile(self.build, {step.name: step.code for step in chain(*steps.values())}, self.folder)
         self.start()
 
-    def start(self):
-        log = self.folder.with_suffix(".log")
-        self.process = spawn(self.command, log=log, exit_signal=signal.SIGKILL, cwd=self.folder, env=self.variables)
+    def compile(self, build, blocks, folder):
+        prefix = self.broker.name_queue(self.group).removesuffix(self.broker.topic)
+        command = build({name: rename_queues(code, prefix) for name, code in blocks.items()}, folder)
+        command[-2] = command[-2].replace("test-classes", "classes")  # these silence Java's log
+        return command
 
-    def kill(self):
-        if self.process:
-            kill_group(self.process.pid)
-            self.process.wait()
+    @property
+    def process(self):
+        return self.processes[-1]
+
+    def start(self, command=None, folder=None, **variables):
+        """Start a further member of the group."""
+        log, variables = self.folder.with_suffix(".log"), self.variables | variables
+        command, folder = command or self.command, folder or self.folder
+        self.processes.append(spawn(command, log=log, exit_signal=signal.SIGKILL, cwd=folder, env=variables))
+        return self.process
+
+    def kill(self, *processes):
+        """Kill these members, or else all."""
+        for process in processes or self.processes.copy():
+            kill_group(process.pid)
+            process.wait()
+            self.processes.remove(process)
 
     def execute(self, sql):
         with psycopg.connect(self.url) as connection:
@@ -107,3 +120,12 @@ class Service:
 
     def stop_database(self):
         return stop_postgres_meanwhile(find_postgres_bin(), self.execute("SHOW data_directory")[0], self.port)
+
+    @contextmanager
+    def reach_old_primary(self):
+        """A failover: connections that are made meanwhile stay read-only, while later ones are writable."""
+        with psycopg.connect(self.admin_url, autocommit=True) as admin:
+            admin.execute(f"ALTER USER {self.group} SET default_transaction_read_only = on")
+            admin.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = %s", [self.group])
+            yield
+            admin.execute(f"ALTER USER {self.group} RESET default_transaction_read_only")

@@ -4,16 +4,15 @@ import json
 
 from sdk_contract.registry import INTEGRATION
 
-from tests.sdk.consumers.ledger import sign_topics
-
 
 def build_events(*names):
     return [json.dumps({"id": name, "source": "/shop", "name": name}) for name in names]
 
 
-def sign_delays(registry, broker, *delays_ms):
+def sign_delays(registry, broker, *delays_ms, release=1, dead_letter=None):
     retry = {"max_retries": len(delays_ms), "delays_ms": delays_ms}
-    sign_topics(registry, {broker.topic: {"dead_letter": broker.dead_letter, "retry": retry}})
+    topics = {broker.topic: {"dead_letter": dead_letter or broker.dead_letter, "retry": retry}}
+    registry.serve(registry.signed(json.loads(registry.release(release).body) | {"topics": topics}))
 
 
 def list_dead_bodies(broker):
@@ -27,3 +26,8 @@ def list_obstacles(registry):
         entries = report["integrations"].get(INTEGRATION, {}).get("messages", [])
         obstacles |= {entry["stuck_on"] for entry in entries if "stuck_on" in entry}
     return obstacles
+
+
+def sum_last_report(registry, counter):
+    integrations = registry.reports[-1]["integrations"] if registry.reports else {}
+    return sum(entry[counter] for entry in integrations.get(INTEGRATION, {}).get("messages", []))

@@ -31,14 +31,14 @@ def test_a_loop_of_crashes_ends_in_one_dead_letter(billing, broker, registry):
     assert "returned to its queue 15 times" in headers["x-registry-error-message"]
 
 
-@pytest.mark.parametrize("program", ["node"])
+@pytest.mark.parametrize("program", ["django-rabbitmq"])
 def test_without_a_dead_letter_queue_the_event_waits_for_a_repair(billing, broker):
     broker.publish(*build_events("fatal", *HEALTHY))
     billing.paste()
     restart_until_last_effect(billing)
     billing.kill()
     assert billing.list_effects() == HEALTHY
-    script = billing.folder / "consume.mjs"
+    script = billing.folder / "consume.py"
     script.write_text(script.read_text().replace('"fatal"', '"repaired"'))
     billing.start()
     billing.wait_for_effects("fatal", *HEALTHY)

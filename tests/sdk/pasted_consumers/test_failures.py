@@ -6,12 +6,14 @@ import pytest
 
 from registry.dead_letters import failure_headers
 from tests.sdk.pasted_consumers.brokers import ROUTING_KEY
+from tests.sdk.pasted_consumers.programs import ON_RABBITMQ, WITHOUT_PARTITIONS
 from tests.sdk.pasted_consumers.services import wait_for
 from tests.sdk.pasted_consumers.stories import build_events, list_dead_bodies, list_obstacles, sign_delays
 
 pytestmark = pytest.mark.long("consumers")
 
 
+@pytest.mark.parametrize("program", WITHOUT_PARTITIONS)
 def test_before_a_signature_a_failure_is_repeated_and_holds_up_nothing(billing, broker):
     broker.publish("<order>", *build_events("bad", "first", "first", "last"))
     billing.paste()
@@ -21,6 +23,7 @@ def test_before_a_signature_a_failure_is_repeated_and_holds_up_nothing(billing, 
     billing.wait_for_effects("first", "last", "bad")
 
 
+@pytest.mark.parametrize("program", WITHOUT_PARTITIONS)
 def test_long_delays_hold_up_nothing_and_an_id_in_plain_data_is_no_event_id(billing, broker, registry):
     names = [*(f"bad-{number}" for number in range(25)), "authorised", "paid", "refunded"]
     sign_delays(registry, broker, 600_000)
@@ -41,7 +44,7 @@ def test_only_the_group_that_failed_reports_a_redrive(billing, mailer, broker, r
     assert (failure.consumer, failure.attempts, billing.count_failures()) == ("billing", 3, 3)
     assert 'violates check constraint "broken"' in failure.message
     assert headers["tenant"] == "north"
-    if program != "redis":
+    if program in ON_RABBITMQ:
         assert headers["x-registry-queue"] == broker.name_queue("billing")
         assert headers["x-registry-routing-key"] == ROUTING_KEY
         assert "x-death" not in headers
@@ -72,3 +75,15 @@ def test_strict_order_waits_for_a_missing_queue_and_a_missing_table(billing, bro
     billing.execute("ALTER TABLE missing RENAME TO processed_events")
     wait_for(billing.list_effects, ["first", "last"])
     assert list_dead_bodies(broker) == [*build_events("bad"), "<order>"]
+
+
+def test_a_release_that_corrects_the_dead_letter_queue_frees_the_consumer(billing, broker, registry):
+    sign_delays(registry, broker, dead_letter="misspelled")
+    if broker.kind == "redis-streams":
+        broker.client.set("misspelled", "not a stream")
+    broker.publish(*build_events("bad", "next"))
+    billing.paste(ordering="strict")
+    wait_for(lambda: list_obstacles(registry), {"dead_letter"})
+    sign_delays(registry, broker, release=2)
+    billing.wait_for_effects("next")
+    assert (list_dead_bodies(broker), billing.count_failures()) == (build_events("bad"), 1)

@@ -1,0 +1,3 @@
+"""Java's and Spring's blocks as programs."""
+
+BUILDERS = {}

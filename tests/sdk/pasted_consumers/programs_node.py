@@ -1,0 +1,3 @@
+"""The blocks for Node.js as programs."""
+
+BUILDERS = {}
