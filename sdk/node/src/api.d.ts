@@ -383,6 +383,16 @@ export interface Consumer {
     pool: LoopPool<Client>,
     handler: LoopHandler<Client>,
   ): Promise<void>;
+  /**
+   * Reads the topics until `stop()`. `kafka` is the module of the `@platformatic/kafka` package, and the options are
+   * those of its consumer and producer. It only rejects for wrong arguments.
+   */
+  runKafka<Client extends PgClient = PgClient>(
+    kafka: { Consumer: unknown; Producer: unknown },
+    options: { bootstrapBrokers: readonly unknown[]; [option: string]: unknown },
+    pool: LoopPool<Client>,
+    handler: LoopHandler<Client>,
+  ): Promise<void>;
   /** Ends this consumer's loops for good. Their promises resolve once the running handlers are settled. */
   stop(): void;
   /**

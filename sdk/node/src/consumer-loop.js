@@ -74,8 +74,7 @@ class ConsumerLoop {
           continue;
         }
         if (answer.action === "publish") {
-          // Unless this is a stop, another consumer gets the message now, and would publish a second copy.
-          if (signal.aborted && signal.reason !== this.stopSignal.reason) break;
+          if (this.hasLostMessages(signal)) break;
           await finishSoonAfter(publish(answer), signal);
         }
         return answer;
@@ -85,6 +84,11 @@ class ConsumerLoop {
       }
     }
     return undefined;
+  }
+
+  /** Unless it is a stop, another consumer may have them now, and publish its own copy. @param {AbortSignal} signal */
+  hasLostMessages(signal) {
+    return signal.aborted && signal.reason !== this.stopSignal.reason;
   }
 
   /** @param {string} text @param {unknown} error */
@@ -98,7 +102,7 @@ class ConsumerLoop {
       try {
         await listen();
       } catch (error) {
-        if (error !== this.stopSignal.reason) this.warn("the consumer lost its broker", error);
+        if (error !== this.stopSignal.reason) this.warn("the consumer will connect to its broker again", error);
       }
       await pause(PAUSE_MS, this.stopSignal);
     }

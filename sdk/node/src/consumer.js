@@ -8,6 +8,7 @@ const { ConsumerLoop } = require("./consumer-loop.js");
 const { Decision } = require("./decision.js");
 const { UnprocessableError } = require("./errors.js");
 const { EventTable } = require("./event-table.js");
+const { KafkaReader } = require("./kafka.js");
 const { Message, readIdentity } = require("./message.js");
 const { buildFailureHeaders, buildRetryHeaders, parseTryNumber } = require("./message-headers.js");
 const { listenToRabbitMQ } = require("./rabbitmq.js");
@@ -55,6 +56,13 @@ class Consumer {
     if (typeof connect !== "function") throw new TypeError("pass a function that calls connect of the package amqplib");
     const loop = this.#createLoop(pool, handler);
     await loop.run(this.#subscriptions.map((subscription) => () => listenToRabbitMQ(loop, connect, subscription)));
+  }
+
+  /** @param {unknown} kafka @param {object} options @param {LoopPool} pool @param {LoopHandler<any>} handler */
+  async runKafka(kafka, options, pool, handler) {
+    const loop = this.#createLoop(pool, handler);
+    const reader = new KafkaReader(loop, kafka, options, this.#group, this.#subscriptions);
+    await loop.run([() => reader.listen()]);
   }
 
   stop() {

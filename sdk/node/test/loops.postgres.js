@@ -164,6 +164,31 @@ test("a repeated dead letter goes to the newest destination", async () => {
   }
 });
 
+test("Kafka's loop refuses a client or an option that could lose messages", async () => {
+  const { consumer } = createConsumer();
+  consumer.stop();
+  const kafka = { clientSoftwareVersion: "2.15.0" };
+  const options = { bootstrapBrokers: ["localhost:9092"] };
+  await consumer.runKafka(kafka, { ...options, groupId: "billing", autocommit: false, acks: -1 }, pool, succeed);
+  for (const client of [undefined, class Consumer {}, { clientSoftwareVersion: "2.9.0" }]) {
+    await assert.rejects(consumer.runKafka(client, options, pool, succeed), /2\.15\.0 or later/);
+  }
+  for (const [name, value] of Object.entries({
+    bootstrapBrokers: undefined,
+    groupId: "mailer",
+    autocommit: 1_000,
+    mode: "latest",
+    fallbackMode: "fail",
+    groupProtocol: "consumer",
+    acks: 0,
+    serializers: {},
+    deserializers: {},
+    registry: {},
+  })) {
+    await assert.rejects(consumer.runKafka(kafka, { ...options, [name]: value }, pool, succeed), new RegExp(name));
+  }
+});
+
 test("wrong arguments are refused before anything connects", async () => {
   const { consumer, registry } = createConsumer();
   const subscribe = (options) => registry.follow("shop").consumer("billing", [{ topic: "orders", ...options }]);

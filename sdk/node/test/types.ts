@@ -1,4 +1,5 @@
 /** Compiled, not run: the source implements the published types, and they fit the libraries. */
+import * as kafka from "@platformatic/kafka";
 import amqp from "amqplib";
 import nodeFetch from "node-fetch";
 import type { Pool, PoolClient } from "pg";
@@ -28,4 +29,5 @@ export async function usage(registry: api.Registry, pool: Pool) {
   const billing = integration.consumer("billing", ["refunds", { topic: "orders", idFrom: "message_id" }]);
   const apply = (client: PoolClient, event: api.Message) => client.escapeLiteral(event.json().id);
   await billing.runRabbitMQ(() => amqp.connect("amqp://localhost"), pool, apply);
+  await billing.runKafka(kafka, { bootstrapBrokers: ["localhost:9092"], sessionTimeout: 10_000 }, pool, apply);
 }

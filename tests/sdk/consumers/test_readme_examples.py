@@ -44,7 +44,7 @@ def test_one_sdk_skips_what_the_other_has_processed(ledger, tmp_path, languages)
     ledger.execute("CREATE TABLE invoices (event text)")
     program = tmp_path / "Example.java"
     program.write_text(JAVA % find_example("consumer.receive("))
-    [example] = [block for block in read_examples("node", "js") if "integration.consumer(" in block]
+    [example] = [block for block in read_examples("node", "js") if "consumer.receive(" in block]
     commands = {
         "java": ["java", *SMALL_JVM, "-cp", build_java_classpath("spring-boot-starter"), str(program)],
         "node": ["node", "--input-type=module", "--eval", NODE % example],
