@@ -62,15 +62,33 @@ def _list_python_steps(lines: Lines) -> list[Step]:
 
 
 def _list_spring_steps(lines: Lines) -> list[Step]:
+    if lines.broker == "kafka":
+        starter = "spring-boot-starter-kafka (on Boot 3: spring-kafka)"
+    else:
+        starter = "spring-boot-starter-rabbitmq (before Boot 4.2: spring-boot-starter-amqp)"
+    advice = (
+        f"Add {starter} and this class to a service that uses JDBC or JPA. "
+        f"It reads spring.{lines.broker}.* and spring.datasource.*, instead of BROKER_URL and DATABASE_URL."
+    )
     return [
         Step("spring-install", "Build the SDK.", lines.install_commands["java"]),
         lines.render("spring-dependency", "Add the starter. It reads the variables, and gives you the bean Registry."),
         lines.render("spring-mode", "Add this to application.properties."),
+        lines.render(f"spring-{lines.broker}", advice),
     ]
 
 
 def _list_java_steps(lines: Lines) -> list[Step]:
-    return [Step("java-install", "Build the SDK.", lines.install_commands["java"])]
+    client = "org.apache.kafka:kafka-clients" if lines.broker == "kafka" else "com.rabbitmq:amqp-client"
+    advice = (
+        f"Run this with integration-registry:integration-registry-sdk:{lines.java_version}, {client}, "
+        "com.zaxxer:HikariCP, org.postgresql:postgresql and a logger for SLF4J. "
+        "DATABASE_URL has JDBC's form: jdbc:postgresql://host/database?user=…&password=…"
+    )
+    return [
+        Step("java-install", "Build the SDK.", lines.install_commands["java"]),
+        lines.render(f"java-{lines.broker}", advice),
+    ]
 
 
 def _list_node_steps(lines: Lines) -> list[Step]:
