@@ -1,4 +1,15 @@
-"""The runs of a contract for files, with their deadlines. The editor shows what deliveries are judged by."""
+"""The runs of a contract for files, with their deadlines. The editor shows what deliveries are judged by.
+
+`read` turns the texts of a contract into a `Timetable`, whose `iter_runs` takes these steps for each run. The example
+is Tuesday's run of the schedule "daily at 02:00 UTC", with the deadline "06:00 UTC".
+
+1. `_iter_times` finds when it is scheduled: on Tuesday at 02:00.
+2. `_find_deadline` finds when its file is due: on Tuesday at 06:00.
+3. `_find_opening` finds from when a file counts for it: from Monday at 23:00, three hours before the run.
+4. `_close` ends it when the first run opens after its deadline: on Tuesday at 23:00, for Wednesday's run.
+
+So a file that arrives on Tuesday at 20:00 is Tuesday's, and late. One at 23:30 is Wednesday's, and early.
+"""
 
 import contextlib
 from collections import deque
@@ -54,7 +65,8 @@ class Timing(NamedTuple):
 
     @classmethod
     def of(cls, definition: Definition) -> Self:
-        return cls(*(getattr(definition, name) or "" for name in cls._fields))
+        texts = [getattr(definition, name) or "" for name in cls._fields]
+        return cls(*texts)
 
     @property
     def is_extended(self) -> bool:
@@ -85,26 +97,39 @@ class Timetable:
 
     @property
     def obstacle(self) -> Obstacle | None:
-        timing, rule = self.timing, self.rule
-        listed_times = len(rule.clocks) if rule.zone else 0
-        obstacles = {
-            Obstacle.UNKNOWN_CALENDAR: timing.holiday_calendar
-            and not business_days.find_calendar(timing.holiday_calendar),
-            Obstacle.NO_CALENDAR: self.schedule.lacks_calendar,
-            Obstacle.UNREAD: not self.schedule.runs or self.schedule.problems,
-            Obstacle.NOT_ASKED: self.schedule.is_extended and not timing.is_extended,
-            Obstacle.NO_TIMES: timing.deadline
-            and rule.is_for_each_run
-            and (not self.has_times or listed_times > self.runs_a_day),
-            Obstacle.TOO_MANY: timing.deadline and self.is_for_each_run and self.runs_a_day > MAX_DEADLINES_A_DAY,
-            Obstacle.TOO_MANY_WAITING: self.is_for_each_run and self.runs_a_day * rule.days > MAX_WAITING_RUNS,
-            Obstacle.UNDATED_NAME: timing.date_in_name and not files.has_date(timing.file_pattern),
-        }
-        return next((obstacle for obstacle, applies in obstacles.items() if applies), None)
+        timing, schedule = self.timing, self.schedule
+        if timing.holiday_calendar and not business_days.find_calendar(timing.holiday_calendar):
+            return Obstacle.UNKNOWN_CALENDAR
+        if schedule.lacks_calendar:
+            return Obstacle.NO_CALENDAR
+        if not schedule.runs or schedule.problems:
+            return Obstacle.UNREAD
+        if schedule.is_extended and not timing.is_extended:
+            return Obstacle.NOT_ASKED
+        if timing.deadline and self._lacks_run_times():
+            return Obstacle.NO_TIMES
+        if timing.deadline and self.is_for_each_run and self.runs_a_day > MAX_DEADLINES_A_DAY:
+            return Obstacle.TOO_MANY
+        if self.is_for_each_run and self.runs_a_day * self.rule.days > MAX_WAITING_RUNS:
+            return Obstacle.TOO_MANY_WAITING
+        if timing.date_in_name and not files.has_date(timing.file_pattern):
+            return Obstacle.UNDATED_NAME
+        return None
+
+    def _lacks_run_times(self) -> bool:
+        """A deadline such as "2 hours after each run" or "06:00, 18:00 UTC" needs a time for each of its runs."""
+        if not self.rule.is_for_each_run:
+            return False
+        # "15 minutes after the hour" has no zone, and fits any number of runs.
+        listed_times = len(self.rule.clocks) if self.rule.zone else 0
+        return not self.has_times or listed_times > self.runs_a_day
 
     @property
     def is_for_each_run(self) -> bool:
-        return self.timing.file_expected == "each_run" if self.timing.file_expected else self.rule.is_for_each_run
+        """Whether each run has to deliver a file. Otherwise only the first run of a day has to."""
+        if self.timing.file_expected:
+            return self.timing.file_expected == "each_run"
+        return self.rule.is_for_each_run
 
     @property
     def skips_runs(self) -> bool:
@@ -142,23 +167,28 @@ class Timetable:
     def iter_runs(self, day: date) -> Iterator[Run]:
         """A run closes when the first run opens after its deadline."""
         open_runs: deque[Run] = deque()
-        name_day = ""
+        previous_name_day = ""
         for run in self._iter_unclosed_runs(day):
             while open_runs and open_runs[0].due_at <= run.opens_at:
-                closed = open_runs.popleft()
-                closes_at = max(run.opens_at, closed.due_at + NAME_REACH) if closed.name_time else run.opens_at
-                yield closed._replace(closes_at=closes_at)
-            is_first_with_date = run.name_time[:10] != name_day
-            open_runs.append(run._replace(opens_at=run.scheduled_at - NAME_REACH) if is_first_with_date else run)
+                yield _close(open_runs.popleft(), run.opens_at)
             name_day = run.name_time[:10]
-        yield from (run._replace(closes_at=run.due_at + NAME_REACH) for run in open_runs)
+            if name_day != previous_name_day:
+                # The date in its name tells this run's file from earlier ones, so it may come days ahead.
+                run = run._replace(opens_at=run.scheduled_at - NAME_REACH)
+            open_runs.append(run)
+            previous_name_day = name_day
+        # The schedule has ended, so no later run closes these.
+        for run in open_runs:
+            yield run._replace(closes_at=run.due_at + NAME_REACH)
 
     def _iter_unclosed_runs(self, day: date) -> Iterator[Run]:
         previous = None
+        # The runs end with the last year that the holiday calendar knows.
         with contextlib.suppress(business_days.UnknownYear):
             for scheduled_at in self._iter_times(day):
                 due_at = self._find_deadline(scheduled_at)
-                if previous and previous.due_at == due_at and not self.timing.is_extended:
+                shares_deadline = previous is not None and previous.due_at == due_at
+                if shares_deadline and not self.timing.is_extended:
                     continue
                 name_time = f"{self._find_name_time(scheduled_at):%FT%R}" if self.timing.date_in_name else ""
                 opens_at = self._find_opening(scheduled_at, due_at, previous)
@@ -168,10 +198,14 @@ class Timetable:
     def _iter_times(self, day: date) -> Iterator[datetime]:
         """Yield the times from this day on at which a file is expected."""
         after = _find_end(day - DAY, self.run_zone)
-        while (times := self.schedule.list_times_after(after, 1)) and times[0] < NEVER:
+        while True:
+            times = self.schedule.list_times_after(after, 1)
+            if not times or times[0] >= NEVER:
+                return
             [after] = times
             yield after
             if not self.is_for_each_run:
+                # Skip the other runs of that day.
                 after = _find_end(after.astimezone(self.run_zone).date(), self.run_zone)
 
     def _find_opening(self, scheduled_at: datetime, due_at: datetime, previous: Run | None) -> datetime:
@@ -184,9 +218,12 @@ class Timetable:
         earliest = min(midnight, scheduled_at - EARLINESS)
         if previous is None:
             return earliest
+        # With a deadline such as "06:00 UTC, 2 days later", the previous file isn't due yet when this run starts.
         is_overlapping = previous.due_at >= scheduled_at and self.timing.is_extended
         if is_overlapping and (self.has_times or previous.due_at == due_at):
-            return scheduled_at - min(EARLINESS, (scheduled_at - previous.scheduled_at) / 12)
+            # Only the runs' own times tell their files apart. An hourly run opens five minutes early.
+            interval = scheduled_at - previous.scheduled_at
+            return scheduled_at - min(EARLINESS, interval / 12)
         # A file shortly after a deadline is the late one, not the next.
         pause = abs(scheduled_at - previous.due_at)
         if is_overlapping:
@@ -200,23 +237,36 @@ class Timetable:
         if rule.shift:
             day = self._shift(scheduled_at.astimezone(self.run_zone).date(), rule.shift)
             return _find_moment(day, rule.clocks[0], self.zone)
-        has_several = rule.is_for_each_run or (self.is_for_each_run and self.runs_a_day > 1)
-        earliest = scheduled_at + timedelta.resolution if has_several else scheduled_at - CLOCK_CHANGE
+        return self._find_next_clock_time(scheduled_at)
+
+    def _find_next_clock_time(self, scheduled_at: datetime) -> datetime:
+        """Return the first of the deadline's times of day that follows this run, on its weekday if it names one."""
+        rule = self.rule
+        has_several_a_day = rule.is_for_each_run or (self.is_for_each_run and self.runs_a_day > 1)
+        if has_several_a_day:
+            # A deadline at the very time of this run is that of the run before.
+            earliest = scheduled_at + timedelta.resolution
+        else:
+            earliest = scheduled_at - CLOCK_CHANGE
         day = scheduled_at.astimezone(self.zone).date()
         while True:
-            for clock in rule.clocks if rule.weekday in (None, day.weekday()) else ():
-                if (due_at := _find_moment(day, clock, self.zone)) >= earliest:
-                    return due_at
+            if rule.weekday in (None, day.weekday()):
+                for clock in rule.clocks:
+                    due_at = _find_moment(day, clock, self.zone)
+                    if due_at >= earliest:
+                        return due_at
             day += DAY
 
     def _find_name_time(self, scheduled_at: datetime) -> datetime:
         local = scheduled_at.astimezone(self.run_zone)
         if not self.timing.date_in_name:
             return local
-        return datetime.combine(self._shift(local.date(), parse_name_date(self.timing.date_in_name)), local.timetz())
+        name_day = self._shift(local.date(), parse_name_date(self.timing.date_in_name))
+        return datetime.combine(name_day, local.timetz())
 
     def _shift(self, day: date, shift: Shift) -> date:
         if shift.unit == "month":
+            # The last day of that month, which is the day before the next month begins.
             year, month = divmod(day.year * 12 + day.month + shift.steps, 12)
             return date(year, month + 1, 1) - DAY
         if shift.unit == "day":
@@ -233,11 +283,14 @@ def read(timing: Timing) -> Timetable:
     has_times = not text or schedules.read(text, calendar).is_understood
     has_several_untimed_parts = False
     if not has_times and (timing.deadline or timing.is_extended):
+        # "Mon-Fri" runs at midnight. If one midnight at the end isn't enough, each part of the text gets its own.
         text = f"{timing.schedule} at 00:00"
-        if not schedules.read(text, calendar).is_understood:
-            text, has_several_untimed_parts = schedules.add_midnights(timing.schedule, calendar), True
+        has_several_untimed_parts = not schedules.read(text, calendar).is_understood
+        if has_several_untimed_parts:
+            text = schedules.add_midnights(timing.schedule, calendar)
     schedule = schedules.read(text, calendar)
     if schedule.is_by_clock and not schedule.zone:
+        # It takes the time zone of the deadline.
         schedule = schedules.read(f"{text} {rule.zone_key}", calendar)
     if has_several_untimed_parts:
         schedule = replace(schedule, is_extended=True)
@@ -246,21 +299,28 @@ def read(timing: Timing) -> Timetable:
 
 def read_draft(timing: Timing) -> Timetable:
     """Read a schedule as it will be read once its deadline is typed."""
-    return read(timing if timing.deadline else timing._replace(file_expected=timing.file_expected or "each_day"))
+    if not timing.deadline and not timing.file_expected:
+        timing = timing._replace(file_expected="each_day")
+    return read(timing)
 
 
 def _count_runs_a_day(schedule: schedules.Schedule) -> int:
-    """Count the 24 hours after the first time of each part, up to just over the limit."""
-    counts = [0]
+    """Count the 24 hours after the first time of each part, and return the highest count."""
+    highest_count = 0
     for part in schedule.runs:
         for first in islice(part(_SAMPLE_START), 1):
-            later_times = enumerate(islice(schedule.iter_times_after(first), MAX_DEADLINES_A_DAY), start=2)
-            counts.append(1)
-            for count, later in later_times:
-                if later - first >= DAY:
-                    break
-                counts[-1] = count
-    return max(counts)
+            highest_count = max(highest_count, _count_runs_within_a_day(schedule, first))
+    return highest_count
+
+
+def _count_runs_within_a_day(schedule: schedules.Schedule, first: datetime) -> int:
+    """Stop just over the limit, because a schedule may run every second."""
+    count = 1
+    for later in islice(schedule.iter_times_after(first), MAX_DEADLINES_A_DAY):
+        if later - first >= DAY:
+            break
+        count += 1
+    return count
 
 
 @lru_cache(maxsize=4_096)
@@ -270,15 +330,25 @@ def _list_runs_of_days(timing: Timing, first_day: date, last_day: date) -> tuple
     # Earlier runs can still be due, and each run opens by the one before it.
     days_back = 4 + rule.days
     if rule.shift and rule.shift.unit != "day":
+        # Weekends and holidays make business days take longer.
         days_back += 14 + rule.days
-    runs, later_count = [], 0
+    runs = []
+    later_count = 0
     for run in timetable.iter_runs(first_day - days_back * DAY):
         if run.due_at.date() >= first_day:
             runs.append(run)
-        later_count += run.scheduled_at.date() > last_day
+        if run.scheduled_at.date() > last_day:
+            later_count += 1
         if later_count > NEXT_RUNS:
             break
     return tuple(runs)
+
+
+def _close(run: Run, next_opens_at: datetime) -> Run:
+    if run.name_time:
+        # The date in its name tells a late file from those of later runs.
+        return run._replace(closes_at=max(next_opens_at, run.due_at + NAME_REACH))
+    return run._replace(closes_at=next_opens_at)
 
 
 def _find_end(day: date, zone: ZoneInfo) -> datetime:

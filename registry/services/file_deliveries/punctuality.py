@@ -1,4 +1,22 @@
-"""Compares deliveries with their deadlines. Nothing here reads the database or the clock."""
+"""Compares deliveries with their deadlines. Nothing here reads the database or the clock.
+
+`FileHistory.judge` takes two steps:
+
+1. `_assign_arrivals` gives each file to at most one run, among those that were open when it arrived.
+2. `_decide` compares each run's file with its deadline. A run without a file is only missing if it was watched.
+
+Take a daily run at 02:00 that is due at 06:00, and so is open from 23:00 the day before (see `due_times`). Its job has
+reported for weeks, and it is now Thursday at 05:00.
+
+| run       | file that counts for it | outcome |
+|-----------|-------------------------|---------|
+| Monday    | Monday at 02:10         | in time |
+| Tuesday   | Tuesday at 20:00        | late    |
+| Wednesday | none                    | missing |
+| Thursday  | none                    | awaited |
+
+A stamp is the date and time in a file's name, by the letters of strftime: {"Y": "2027", "m": "01", "d": "05"}.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -17,6 +35,8 @@ from registry.models import FileExcuse, FileFeed, FileRun
 
 Outcome = FileRun.Outcome
 MONTHLY = timedelta(days=25)
+"""A run that is open for longer is a monthly one, so a year and a month are enough to date its file."""
+TIME_LETTERS = {"H", "M", "S"}
 
 
 class Arrival(NamedTuple):
@@ -55,7 +75,10 @@ def describe_margin(run: FileRun) -> str:
     if run.arrived_at is None:
         return ""
     seconds = ceil(abs(run.arrived_at - run.due_at).total_seconds())
-    return f"{format_seconds(seconds // 60 * 60 or seconds)} {'late' if run.arrived_at > run.due_at else 'early'}"
+    if seconds >= 60:
+        seconds -= seconds % 60
+    side = "late" if run.arrived_at > run.due_at else "early"
+    return f"{format_seconds(seconds)} {side}"
 
 
 @dataclass(slots=True)
@@ -88,13 +111,20 @@ class FileHistory:
     def deciding_run(self) -> FileRun | None:
         """The run that says how the contract stands: the last one, unless another of its day was missed."""
         runs = [run for run in self.runs if run.due_at < self.now or self._is_delivered_early(run)]
-        if not runs or (self.next_run is None and runs[-1].closes_at < self.now):
+        if not runs:
             return self.next_run
         last = runs[-1]
+        if self.next_run is None and last.closes_at < self.now:
+            # The schedule has ended.
+            return None
+        return self._find_worst_miss(runs, last) or last
+
+    def _find_worst_miss(self, runs: list[FileRun], last: FileRun) -> FileRun | None:
+        """Look at the last run's day, or further back if its file came earlier. Missing is worse than late."""
         midnight = last.due_at.astimezone(self.terms.timetable.zone).replace(hour=0, minute=0, second=0)
         since = min(midnight, last.arrived_at or midnight)
         misses = [run for run in runs if run.is_missed and run.due_at >= since]
-        return max(misses, key=lambda run: (run.outcome == Outcome.MISSING, run.due_at), default=last)
+        return max(misses, key=lambda run: (run.outcome == Outcome.MISSING, run.due_at), default=None)
 
     def has_lost_sight_of(self, run: FileRun) -> bool:
         """Whether only a folder check watches, and it has listed nothing since this run's deadline."""
@@ -108,33 +138,45 @@ class FileHistory:
 
     def judge(self, arrivals: Iterable[Arrival]) -> None:
         """Give each open run its file and its outcome. The oldest arrival comes first."""
+        self._assign_arrivals(arrivals)
+        for run, following in zip_longest(self.open_runs, self.open_runs[1:]):
+            run.excuse = self._find_excuse(run)
+            run.is_watched = run.is_watched or self._is_watched(run, following)
+            run.outcome = self._decide(run)
+
+    def _assign_arrivals(self, arrivals: Iterable[Arrival]) -> None:
+        """After a release has changed the timing, one file can count for a run of the old and of the new timing."""
         runs_by_timing = defaultdict(list)
         for run in self.open_runs:
             run.arrived_at, run.file_name, run.source = None, "", ""
             runs_by_timing[run.timing_hash].append(run)
         for arrival in arrivals:
             pattern = arrival.former_pattern or self.terms.timing.file_pattern
-            for timing_hash in runs_by_timing.keys() - arrival.taken_by:
-                if chosen := _choose_run(runs_by_timing[timing_hash], arrival, pattern):
+            for timing_hash, runs in runs_by_timing.items():
+                if timing_hash in arrival.taken_by:
+                    continue
+                chosen = _choose_run(runs, arrival, pattern)
+                if chosen:
                     chosen.arrived_at, chosen.file_name, chosen.source = arrival.at, arrival.name, arrival.source
-        for run, following in zip_longest(self.open_runs, self.open_runs[1:]):
-            reasons = (own.reason for own in self.excuses if own.starts_at <= run.scheduled_at <= own.ends_at)
-            run.excuse = next(reasons, "")
-            run.is_watched = run.is_watched or self._is_watched(run, following)
-            run.outcome = self._decide(run)
+
+    def _find_excuse(self, run: FileRun) -> str:
+        for excuse in self.excuses:
+            if excuse.starts_at <= run.scheduled_at <= excuse.ends_at:
+                return excuse.reason
+        return ""
 
     def _is_watched(self, run: FileRun, following: FileRun | None) -> bool:
         """That needs a job that had reported before, or listings of the folder before and after the deadline."""
-        feed, latest_start = self.feed, run.due_at
-        if following and following.scheduled_at < run.due_at:
-            # Watching that began with a later run can have missed this run's file.
-            latest_start = min(latest_start, following.scheduled_at if following.name_time else following.opens_at)
+        feed = self.feed
+        latest_start = _find_latest_start_of_watching(run, following)
         if feed.reported_since and feed.reported_since <= latest_start:
             return True
         if feed.resumed_at and feed.resumed_at > run.scheduled_at:
+            # The file may have come and gone while the folder wasn't listed.
             return False
         is_listed_before = feed.listed_since and feed.listed_since <= latest_start
-        return bool(is_listed_before and feed.listed_at and run.due_at <= feed.listed_at)
+        is_listed_after = feed.listed_at and feed.listed_at >= run.due_at
+        return bool(is_listed_before and is_listed_after)
 
     def _decide(self, run: FileRun) -> Outcome:
         if run.arrived_at and run.arrived_at <= run.due_at:
@@ -161,13 +203,31 @@ class FileHistory:
             doubt = ", but its name has another date or time" if self._has_other_name(run) else ""
             return f"The file for {due} arrived {describe_margin(run)}{doubt}"
         if run.is_missed:
-            dated = f" dated {run.name_time[:10]}" if run.name_time else ""
-            dates = [other.name_time[:10] for other in self.passed_runs if other.name_time]
-            new = "new " if dates.count(run.name_time[:10]) > 1 else ""
-            return f"No {new}file{dated} was {'reported' if self.feed.reported_since else 'seen'} for {due}"
+            verb = "reported" if self.feed.reported_since else "seen"
+            return f"No {self._name_missed_file(run)} was {verb} for {due}"
         if run.outcome == Outcome.AWAITED:
             return f"The first file is due on {due}"
         return f"It isn't known whether a file came by {due}"
+
+    def _name_missed_file(self, run: FileRun) -> str:
+        if not run.name_time:
+            return "file"
+        name_day = run.name_time[:10]
+        runs_with_date = [other for other in self.passed_runs if other.name_time[:10] == name_day]
+        if len(runs_with_date) > 1:
+            # Another run may have got a file with this date.
+            return f"new file dated {name_day}"
+        return f"file dated {name_day}"
+
+
+def _find_latest_start_of_watching(run: FileRun, following: FileRun | None) -> datetime:
+    """Usually the deadline. But watching that began with a later run can have missed this run's file."""
+    if following is None or following.scheduled_at >= run.due_at:
+        return run.due_at
+    if following.name_time:
+        # Such a run opens days ahead, so its opening says nothing.
+        return following.scheduled_at
+    return min(run.due_at, following.opens_at)
 
 
 def _choose_run(runs: list[FileRun], arrival: Arrival, pattern: str) -> FileRun | None:
@@ -179,33 +239,54 @@ def _choose_run(runs: list[FileRun], arrival: Arrival, pattern: str) -> FileRun 
     candidates = [run for run in runs if run.opens_at <= arrival.at < run.closes_at]
     if not candidates:
         return None
-    name, last = PureWindowsPath(arrival.name).name, candidates[-1]
+    last = candidates[-1]
+    # A Windows path splits at both kinds of slash.
+    name = PureWindowsPath(arrival.name).name
     if not files.read_date(pattern, name):
+        # The run may be from before a release that changed the pattern.
         pattern = last.file_pattern
     is_monthly = last.closes_at - last.opens_at > MONTHLY
     if arrival.is_repeated and files.is_dated(pattern, name, by_month=is_monthly):
         return None
     if last.name_time:
         candidates = _select_by_name(candidates, files.read_date(pattern, name))
-    earlier = candidates[:-1] if name and not arrival.is_repeated else []
-    return next((run for run in candidates[-1:] + earlier if run.arrived_at is None), None)
+    has_new_name = bool(name) and not arrival.is_repeated
+    return _find_waiting_run(candidates, may_be_earlier=has_new_name)
+
+
+def _find_waiting_run(runs: list[FileRun], *, may_be_earlier: bool) -> FileRun | None:
+    """Return the last run if it has no file yet, or else the oldest without one."""
+    if runs and runs[-1].arrived_at is None:
+        return runs[-1]
+    if may_be_earlier:
+        for run in runs:
+            if run.arrived_at is None:
+                return run
+    return None
 
 
 def _select_by_name(runs: list[FileRun], stamp: dict[str, str]) -> list[FileRun]:
     """Among several runs with the name's date, a round time in the name decides. Otherwise all of them remain."""
-    of_day = [run for run in runs if stamp and _fits(run.name_time, stamp, stamp.keys() - "HMS")]
-    return [run for run in of_day if _fits(run.name_time, stamp, _list_naming_letters(stamp))] or of_day
+    if not stamp:
+        return []
+    runs_of_day = [run for run in runs if _fits(run.name_time, stamp, stamp.keys() - TIME_LETTERS)]
+    runs_of_time = [run for run in runs_of_day if _fits(run.name_time, stamp, _list_naming_letters(stamp))]
+    return runs_of_time or runs_of_day
 
 
 def _list_naming_letters(stamp: dict[str, str]) -> set[str]:
     """A time with seconds says when the file was written. A round one names its run."""
     is_round = "H" in stamp and stamp.get("S", "00") == "00"
-    return stamp.keys() - ("S" if is_round else "HMS")
+    if is_round:
+        return stamp.keys() - {"S"}
+    return stamp.keys() - TIME_LETTERS
 
 
 def _fits(name_time: str, stamp: dict[str, str], letters: set[str]) -> bool:
+    """Whether the run's time and the stamp agree in the parts with these letters."""
     form = " ".join(f"%{letter}" for letter in letters)
-    return _format_name_time(name_time, form) == " ".join(stamp[letter] for letter in letters).lower()
+    stamped_parts = " ".join(stamp[letter] for letter in letters)
+    return _format_name_time(name_time, form) == stamped_parts.lower()
 
 
 @lru_cache(maxsize=4_096)
