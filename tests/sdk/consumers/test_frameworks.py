@@ -8,7 +8,7 @@ import psycopg
 import pytest
 from django.db import IntegrityError, connection, connections, transaction
 from django.db.utils import ConnectionHandler
-from integration_registry import OfflineRegistry, process_once, schema
+from integration_registry import Message, OfflineRegistry, process_once, schema
 from opentelemetry.instrumentation.dbapi import instrument_connection
 from sqlalchemy import NullPool, create_engine, event, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
@@ -218,3 +218,39 @@ def test_cancellation_rolls_back(consumer, ledger, postgres_url, driver, waits_i
             return await consumer.handle_async(second, "orders", "e-1", work, try_number=3)
 
     assert (asyncio.run(run()).action, ledger.count_effects("plain")) == ("done", 1)
+
+
+READ_ONLY = "SET default_transaction_read_only = on"
+
+
+def list_reasons(consumer, database):
+    message = Message("orders", {"id": "e-1"})
+    return [consumer.receive(database, message, id).reason for _ in range(2)]
+
+
+def test_django_leaves_a_read_only_database(consumer, shop):
+    shop.cursor().execute(READ_ONLY)
+    assert list_reasons(consumer, shop) == ["database_unavailable", "done"]
+
+
+def test_a_pool_of_sqlalchemy_leaves_a_read_only_database(consumer, engine):
+    pooled = create_engine(engine.url)
+    with pooled.begin() as first:
+        first.exec_driver_sql(READ_ONLY)
+    with Session(pooled) as session:
+        assert list_reasons(consumer, session) == ["database_unavailable", "done"]
+    pooled.dispose()
+
+
+def test_an_asynchronous_pool_leaves_a_read_only_database(consumer, engine):
+    async def receive_twice():
+        pooled = create_async_engine(engine.url)
+        async with pooled.begin() as first:
+            await first.exec_driver_sql(READ_ONLY)
+        message = Message("orders", {"id": "e-1"})
+        async with AsyncSession(pooled) as session:
+            reasons = [(await consumer.receive_async(session, message, id)).reason for _ in range(2)]
+        await pooled.dispose()
+        return reasons
+
+    assert asyncio.run(receive_twice()) == ["database_unavailable", "done"]

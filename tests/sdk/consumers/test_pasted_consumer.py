@@ -24,36 +24,29 @@ from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 from tests.sdk.conftest import wait_until
 from tests.sdk.consumers.queues import RabbitQueues, RedisQueues
+from tests.sdk.pasted_consumers import editing
 
 pytestmark = pytest.mark.brokers
 CONNECT = "/integrations/orders-to-payments/live/connect/?group=payment-workers"
-OWN_WORK = """
-def apply(event):
-    from django.contrib.auth.models import Group
-
-    Group.objects.create(name=event["id"])
-    if event["id"] == "bad" and not os.path.exists("repaired"):
-        raise LookupError("no such customer")
-"""
+OWN_WORK = """from django.contrib.auth.models import Group
+    Group.objects.create(name=message.json()["id"])
+    if message.json()["id"] == "bad" and not os.path.exists("repaired"):
+        raise LookupError("no such customer")"""
+KINDS = {"rabbitmq": "rabbitmq", "redis": "redis-streams"}
 
 
 class Shop:
     """A Django project with the page's lines."""
 
-    def __init__(self, folder, page, kind, variables):
+    def __init__(self, folder, page, variables):
         self.folder = folder
         self.blocks = {block["id"]: block.get_text() for block in BeautifulSoup(page.content, "lxml").select("pre")}
         token = self.blocks["curl"].split("REGISTRY_TOKEN=")[1].split()[0]
         self.variables = variables | {"REGISTRY_TOKEN": token, "PYTHONPATH": str(PROJECT / "sdk/python/src")}
         self.run("python -m django startproject shop .")
-        with (folder / "shop/settings.py").open("a") as settings:
-            settings.write("INSTALLED_APPS.append('shop')\n")
-        self.run("python manage.py makemigrations --empty shop")
-        migration = folder / "shop/migrations/0001_initial.py"
-        imports, *_, operations = self.blocks["django-table"].splitlines()
-        migration.write_text(f"{imports}\n{migration.read_text()}    {operations}\n")
-        parts = (self.blocks["django-consumer"], self.blocks[f"django-{kind}"], OWN_WORK)
-        (folder / "consume.py").write_text("\n\n".join(parts))
+        self.run("python manage.py migrate")
+        code = editing.replace_once(self.blocks["python-consumer"], ", connect, ", ", django.db.connection, ")
+        (folder / "consume.py").write_text(f"import django.db\n{editing.OWN_WORK.sub(OWN_WORK, code)}")
 
     def start(self, line):
         return subprocess.Popen([sys.executable, *shlex.split(line)[1:]], cwd=self.folder, env=self.variables)
@@ -63,9 +56,7 @@ class Shop:
 
     @contextmanager
     def consume(self):
-        migrate, consume = self.blocks["django-run"].splitlines()
-        self.run(migrate)
-        with self.start(consume) as process:
+        with self.start("python manage.py shell -c 'import consume'") as process:
             try:
                 yield
             finally:
@@ -107,8 +98,9 @@ def integration(transactional_db, catalog, ann, topic):
 
 @pytest.fixture
 def shop(integration, ada, kind, broker_url, live_server, tmp_path):
-    page = sign_in(ada).post(CONNECT, {"system": "payment-service", "environment": "production", "days": "90"})
-    return Shop(tmp_path, page, kind, {"REGISTRY_URL": live_server.url, "BROKER_URL": broker_url})
+    fields = {"system": "payment-service", "environment": "production", "days": "90"}
+    page = sign_in(ada).post(f"{CONNECT}&kind={KINDS[kind]}", fields)
+    return Shop(tmp_path, page, {"REGISTRY_URL": live_server.url, "BROKER_URL": broker_url})
 
 
 @pytest.fixture
@@ -152,5 +144,4 @@ def test_a_dead_letter_is_read_redriven_and_counted(source, shop, oncall, ada):
         wait_until(lambda: shop.list_effects() == ["first", "last", "bad"], 60)
         hours = MessageHour.objects.values_list("processed", "duplicates", "retried", "dead")
         wait_until(lambda: list(map(sum, zip(*hours.all(), strict=True))) == [3, 1, 2, 2], 60)
-    assert "See the counted messages" in text(sign_in(ada).get(CONNECT))
-    shop.run(shop.blocks["django-forget"])
+    assert "See the counted messages" in text(sign_in(ada).get(f"{CONNECT}&kind=other"))

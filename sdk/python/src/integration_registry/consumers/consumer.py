@@ -61,21 +61,21 @@ class Consumer:
         `settings` are those of confluent-kafka, such as "bootstrap.servers". `database` is Django's `connection`, or a
         function that opens a connection or a Session.
         """
-        with explain_missing_client("kafka"):
+        with explain_missing_client("confluent-kafka>=2.3,<3"):
             from ..loops.kafka import KafkaListener
 
         self._run([KafkaListener(settings, self.group, self._subscriptions)], database, handler)
 
     def run_rabbitmq(self, url: Any, database: Any, handler: Handler) -> None:
         """Do the same with RabbitMQ's URL, or with pika's ConnectionParameters. Each queue gets a thread."""
-        with explain_missing_client("rabbitmq"):
+        with explain_missing_client("pika>=1.5.1,<2"):
             from ..loops.rabbitmq import QueueListener
 
         self._run([QueueListener(url, subscription) for subscription in self._subscriptions], database, handler)
 
     def run_redis(self, url: str, database: Any, handler: Handler, *, member: str) -> None:
         """Do the same with Redis Streams. Each process needs its own `member`, and keeps it after a restart."""
-        with explain_missing_client("redis"):
+        with explain_missing_client("redis>=5,<9"):
             from ..loops.redis_streams import StreamListener
 
         listeners = [StreamListener(url, self.group, member, subscription) for subscription in self._subscriptions]

@@ -91,11 +91,11 @@ class Loop:
 
 
 @contextmanager
-def explain_missing_client(extra: str) -> Iterator[None]:
+def explain_missing_client(requirement: str) -> Iterator[None]:
     try:
         yield
     except ImportError as error:
-        advice = f'pip install "integration-registry-sdk[{extra}]"'
+        advice = f'pip install "{requirement}"'
         raise ImportError(f"the broker's client is missing or too old ({error}): {advice}") from error
 
 

@@ -1,0 +1,109 @@
+"""What all loops share, and what they refuse. The registry's tests run them with real brokers."""
+
+import sqlite3
+import subprocess
+import sys
+import threading
+from contextlib import closing
+from pathlib import Path
+from types import SimpleNamespace
+
+import integration_registry
+import pytest
+from integration_registry import Message, OfflineRegistry, Subscription
+from integration_registry.loops import running
+
+
+@pytest.fixture
+def consumer():
+    settings = {"shop": {"topics": {"orders": {"deduplication_window": "PT1H"}}}}
+    return OfflineRegistry(settings).integration("shop").consumer("billing", Subscription("orders"))
+
+
+@pytest.fixture
+def connect(tmp_path):
+    return lambda: sqlite3.connect(tmp_path / "shop")
+
+
+def ignore(database, message):
+    pass
+
+
+def test_a_loop_creates_its_table_and_forgets_old_ids(consumer, connect, monkeypatch):
+    monkeypatch.setattr(running, "FIRST_FORGET_S", 0.01)
+    monkeypatch.setattr(running, "FORGET_EVERY_S", 0.01)
+    reasons = []
+
+    def listen(loop):
+        reasons.extend(loop.ask(Message("orders", {"id": 1})).reason for _ in range(2))
+        with closing(connect()) as database, database:
+            database.execute("UPDATE processed_events SET processed_at = datetime('now', '-2 hours')")
+        for _ in range(1_000):
+            if loop.ask(Message("orders", {"id": 1})).reason == "done":
+                reasons.append("forgotten")
+                break
+            loop.stopping.wait(0.01)
+        consumer.stop()
+
+    consumer._run([SimpleNamespace(listen=listen)], connect, ignore)
+    assert reasons == ["done", "duplicate", "forgotten"]
+
+
+def test_a_database_that_cannot_be_opened_is_an_outage(consumer, tmp_path):
+    reasons = []
+
+    def listen(loop):
+        message = Message("orders", {"id": 1})
+        reasons.append(loop.ask(message).reason)
+        (tmp_path / "late").mkdir()
+        reasons.append(loop.ask(message).reason)
+        consumer.stop()
+
+    consumer._run([SimpleNamespace(listen=listen)], lambda: sqlite3.connect(tmp_path / "late/shop"), ignore)
+    assert reasons == ["database_unavailable", "done"]
+
+
+def test_a_handler_that_exits_ends_all_threads(consumer, connect):
+    thread_count = threading.active_count()
+    idle = SimpleNamespace(listen=lambda loop: loop.stopping.wait())
+    busy = SimpleNamespace(listen=lambda loop: loop.ask(Message("orders", {"id": 1})))
+    with pytest.raises(SystemExit):
+        consumer._run([idle, busy], connect, lambda *_: sys.exit(3))
+    assert threading.active_count() <= thread_count
+
+
+def test_a_loop_refuses_what_it_could_not_run(consumer, connect):
+    async def handle_later(database, message):
+        pass
+
+    with closing(connect()) as database, pytest.raises(TypeError, match="has to reconnect"):
+        consumer._run([], database, ignore)
+    with pytest.raises(TypeError, match="asynchronous"):
+        consumer._run([], connect, handle_later)
+    with pytest.raises(ValueError, match="header:NAME"):
+        Subscription("orders", id_from="id")
+
+
+def test_a_stream_needs_the_name_of_its_member(consumer, connect):
+    pytest.importorskip("redis")
+    with pytest.raises(ValueError, match="its own name"):
+        consumer.run_redis("unix:///missing", connect, ignore, member="")
+
+
+@pytest.mark.parametrize("setting", [{"enable.auto.offset.store": "true"}, {"group.id": "mailer"}, {"acks": 0}])
+def test_kafka_refuses_settings_that_could_lose_a_message(consumer, connect, setting):
+    pytest.importorskip("confluent_kafka")
+    with pytest.raises(ValueError, match=f"leave out the setting {next(iter(setting))}"):
+        consumer.run_kafka(setting, connect, ignore)
+
+
+def test_the_sdk_imports_without_the_clients_and_names_the_missing_one():
+    program = """
+import sys
+sys.modules.update(pika=None, redis=None, confluent_kafka=None)
+from integration_registry import OfflineRegistry
+OfflineRegistry({"shop": {}}).integration("shop").consumer("billing", "orders").run_kafka({}, print, print)
+"""
+    source = Path(integration_registry.__file__).parents[1]
+    process = subprocess.run([sys.executable, "-B", "-c", program], cwd=source, capture_output=True, text=True)
+    assert 'pip install "confluent-kafka>=' in process.stderr
