@@ -56,9 +56,7 @@ def _generate_for_cause(
             "n": rng.randint(128, 255),
         }
         message = cause["message"].format(**placeholders, total=event["data"]["totalCents"])
-        yield DemoLetter(
-            failed_at, _build_fields(event, cause, rng) | _build_failure_headers(config, cause["error"], message)
-        )
+        yield DemoLetter(failed_at, _build_fields(event, cause, rng) | _build_failure_headers(config, cause, message))
 
 
 def _build_event(
@@ -104,11 +102,14 @@ def _build_fields(event: Mapping[str, Any], cause: Mapping[str, Any], rng: rando
     }
 
 
-def _build_failure_headers(config: Mapping[str, Any], error: str, message: str) -> Fields:
-    """Return the headers that the SDK gives a dead letter."""
+def _build_failure_headers(config: Mapping[str, Any], cause: Mapping[str, Any], message: str) -> Fields:
+    """Return the headers that the SDK gives a dead letter. A live failure with the same frame joins its cause."""
+    error = cause["error"]
+    frame = f'  File "/srv/loyalty/loyalty.py", line 58, in {cause["raised_in"]}'
     return {
         "x-registry-error-message": message,
         "x-registry-error-class": error,
+        "x-registry-error-stack": f"Traceback (most recent call last):\n{frame}\n{error}: {message}\n",
         "x-registry-topic": config["topic"],
         "x-registry-group": config["group"],
         "x-registry-tries": "3",

@@ -14,34 +14,40 @@ tenants:
 
 # The causes. `{order}`, `{tenant}`, `{total}` and `{n}` are placeholders. `hours_ago` is the first and the last hour.
 causes:
-  - error: nl.groenmarkt.loyalty.UnknownTenantException
+  - error: UnknownTenantException
+    raised_in: book_points
     message: "Tenant {tenant} has no points table"
     tenant: belgium
     letters: 46
     hours_ago: [30, 0.2]
-  - error: org.postgresql.util.PSQLException
+  - error: psycopg.OperationalError
+    raised_in: look_up_customer
     message: "Connection to loyalty-db-2:5432 refused after {n} ms"
     tenant: netherlands
     letters: 38
     hours_ago: [51, 50.4]
-  - error: com.fasterxml.jackson.databind.exc.InvalidFormatException
+  - error: ValueError
+    raised_in: book_points
     message: "Cannot read totalCents from \"{total}\": not a whole number (order {order})"
     tenant: netherlands
     letters: 17
     hours_ago: [70, 9]
     total: "{euros},{cents:02d}"
-  - error: nl.groenmarkt.loyalty.BookedAlreadyException
+  - error: BookedAlreadyException
+    raised_in: notify_customer
     message: "409 CONFLICT: points of order {order} were booked already"
     tenant: netherlands
     letters: 6
     hours_ago: [44, 3]
-  - error: com.fasterxml.jackson.core.JsonParseException
+  - error: UnicodeDecodeError
+    raised_in: read_event
     message: "Invalid UTF-8 start byte 0x{n:02x} at line 1"
     tenant: netherlands
     letters: 2
     hours_ago: [20, 18]
     body: latin-1
-  - error: nl.groenmarkt.loyalty.NoteTooLongException
+  - error: NoteTooLongException
+    raised_in: store_note
     message: "422 BUSINESS_RULE: the note of order {order} has 612 characters"
     tenant: netherlands
     letters: 1

@@ -14,9 +14,11 @@ LIBRARY_PREFIXES = (
     *("io.opentelemetry.", "io.github.resilience4j.", "com.fasterxml.", "tools.jackson.", "com.google.", "com.zaxxer."),
     *("com.mysql.", "com.mongodb.", "com.rabbitmq.", "oracle.", "okhttp3.", "okio.", "retrofit2.", "software.amazon."),
     *("System.", "Microsoft.", "NServiceBus.", "MassTransit.", "Rebus.", "Newtonsoft.", "Npgsql.", "Polly.", "Dapper."),
+    "integrationregistry.",
 )
 _LIBRARY_PATH = re.compile(
     r"site-packages|dist-packages|node_modules|node:|[/\\]lib[/\\]python|<frozen|<anonymous>"
+    r"|[/\\]integration_registry[/\\]"
     r"|/pkg/mod/|/vendor/|@v\d|/go(?:lang|-[\d.]+)?/src/(?:runtime|net|reflect|encoding|database|sync|strconv)/"
 )
 _JAVA_OR_DOTNET_FRAME = re.compile(
