@@ -79,6 +79,8 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
     if is_http:
         steps["Python"].append(render("python-clients", "With another client, use one of these instead."))
         steps["Node.js"].append(render("node-clients", "With axios 1.12 or later, use one of these instead."))
+    if contract.traits.is_call:
+        steps["Python"].append(render("python-fastapi", "In FastAPI, add this, so that the last calls are reported."))
     if contract.traits.is_messaging:
         steps["Python"].append(
             render("python-socket", SOCKET_ADVICE) if is_socket else render("python-values", VALUES_ADVICE)
@@ -93,8 +95,11 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
 
 
 def _refreshes_token(contract: Contract) -> bool:
-    """The template's row for 401 also stands beside an API key, which is no bearer token."""
-    is_signed = any(row.action == "refresh_credentials_and_retry_once" for row in contract.errors)
+    """The template's row for 401 also stands beside an API key, which is no bearer token. And no SDK looks up a
+    response with the status 200 in the error table.
+    """
+    rows = [row for row in contract.errors if row.list_error_statuses()]
+    is_signed = any(row.action == "refresh_credentials_and_retry_once" for row in rows)
     return is_signed and not has_fixed_credentials(contract)
 
 

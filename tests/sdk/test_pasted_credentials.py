@@ -64,7 +64,15 @@ def test_the_lines_repeat_a_refused_call(language, tmp_path):
         assert [request.headers["authorization"] for request in provider.seen] == ["Bearer t1"] * 2
 
 
-@pytest.mark.parametrize("change", [{"errors": []}, {"protocol": "grpc"}, {"authentication": {"type": "api_key"}}])
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"errors": []},
+        {"protocol": "grpc"},
+        {"authentication": {"type": "api_key"}},
+        {"errors": [{"status": "200", "code": "UNAUTHENTICATED", "action": "refresh_credentials_and_retry_once"}]},
+    ],
+)
 def test_no_token_is_offered_that_the_sdk_would_not_refresh(change):
     [contract] = documents.parse({"contracts": [CONTRACT | change]}).contracts
     for steps in list_steps(INTEGRATION, contract, "https://registry.example.com").values():

@@ -56,3 +56,23 @@ def test_a_cache_that_cannot_be_written_only_warns(run_lines, tmp_path):
     process = run_lines()
     assert (process.returncode, process.stdout) == (0, "200\n")
     assert CACHE in process.stderr
+
+
+@pytest.mark.slow
+def test_the_lines_for_fastapi_report_the_last_calls_when_uvicorn_is_stopped(registry, tmp_path):
+    """uvicorn raises the signal again after its shutdown, so no exit hook runs. FastAPI's lifespan is Starlette's."""
+    steps = list_steps(INTEGRATION, Contract(name="payments-api", protocol="rest"), registry.url)["Python"]
+    blocks = {step.name: step.code for step in steps}
+    framework = "from starlette.applications import Starlette as FastAPI"
+    (tmp_path / "shop.py").write_text("\n".join([framework, blocks["python"], blocks["python-fastapi"]]))
+    command = [sys.executable, "-m", "uvicorn", "shop:app", "--port=0"]
+    with Provider() as provider:
+        variables = {"REGISTRY_URL": registry.url, "REGISTRY_TOKEN": TOKEN, "PROVIDER_URL": provider.url}
+        variables["PYTHONPATH"] = str(PROJECT / "sdk/python/src")
+        with subprocess.Popen(command, cwd=tmp_path, env=variables, stderr=subprocess.PIPE, text=True) as server:
+            assert server.stderr
+            assert any("Uvicorn running" in line for line in server.stderr)
+            report_count = len(registry.reports)
+            server.terminate()
+            server.communicate(timeout=30)
+    assert len(registry.reports) > report_count

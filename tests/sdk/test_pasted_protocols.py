@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Event, Thread
 
@@ -19,6 +20,8 @@ from server.places import PROJECT
 from tests.sdk.pasted_programs import write_program
 from tests.streams import CONTRACTS, FEED, build_contract, serve_websocket
 
+STABLE_S = 1
+
 
 @pytest.fixture
 def run_lines(tmp_path):
@@ -27,7 +30,8 @@ def run_lines(tmp_path):
         with Registry() as registry:
             registry.publish(1, contract=compile_settings(record, "production")["contracts"]["payments-api"])
             _, *steps = list_steps(INTEGRATION, record.contracts[0], registry.url)[language]
-            code = "\n".join(step.code for step in steps if not step.name.endswith("-clients"))
+            code = "\n".join(step.code for step in steps if not step.name.endswith(("-clients", "-fastapi")))
+            code = code.replace("STABLE_S = 30", f"STABLE_S = {STABLE_S}")
             variables = {"REGISTRY_URL": registry.url, "REGISTRY_TOKEN": TOKEN, "PROVIDER_URL": provider_url}
             variables |= {"PATH": os.environ["PATH"], "PYTHONPATH": str(PROJECT / "sdk/python/src")}
             command = write_program(language, code, tmp_path)
@@ -37,7 +41,7 @@ def run_lines(tmp_path):
 
 
 def test_a_feed_pings_and_reconnects_until_a_close_code_stops_it(run_lines):
-    codes, ping = [1011, 4009, 1001, 4004, 1011], Event()
+    codes, ping = [1011, 4009, 4004, 1011], Event()
 
     class Connection(ServerConnection):
         def process_event(self, event):
@@ -51,8 +55,25 @@ def test_a_feed_pings_and_reconnects_until_a_close_code_stops_it(run_lines):
 
     with serve_websocket(send_and_close, create_connection=Connection) as url:
         process = run_lines("Python", build_contract("websocket", url, definition=FEED | {"heartbeat_interval_ms": 50}))
-    assert process.stdout.split() == ["pinged"] * 4
+    assert process.stdout.split() == ["pinged"] * 3
     assert codes == [1011]
+
+
+@pytest.mark.slow
+def test_only_a_stable_connection_starts_the_retries_anew(run_lines):
+    """Two retries are signed. The fourth connection is the last stable one."""
+    lifetimes_s = [STABLE_S + 0.5] * 4 + [0] * 10
+
+    def close_later(socket):
+        lifetime_s = lifetimes_s.pop(0)
+        time.sleep(lifetime_s)
+        if not lifetime_s:
+            socket.send("welcome")
+        socket.close(1001)
+
+    with serve_websocket(close_later) as url:
+        process = run_lines("Python", build_contract("websocket", url, definition=FEED))
+    assert process.stdout.split() == ["welcome"] * 2
 
 
 @pytest.mark.parametrize("scheme", ["ws", "http"])

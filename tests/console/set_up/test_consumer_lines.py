@@ -1,45 +1,110 @@
 """*Connect a service* offers the lines for each consumer group."""
 
 import ast
+import re
 
+import pytest
 from bs4 import BeautifulSoup
+from model_bakery import baker
 
+from registry.models import Broker, Environment
 from registry.services.authoring import integrations
 from tests.console.browsing import sign_in, text
 from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
 from tests.queries import QueryLimit
 
 CONNECT = "/integrations/events/live/connect/"
+MAX_LINES = 25
+
+
+def create_events(by, **topic):
+    document = build_consumer_document() | {"contracts": []}
+    document["topics"][0] |= {"broker": "kafka-main"} | topic
+    integrations.create(name="Events", slug="events", document=document, by=by)
+
+
+def read_page(browser, query=""):
+    return BeautifulSoup(browser.get(f"{CONNECT}{query}").content, "lxml")
+
+
+def list_programs(page):
+    return [block.get_text() for block in page.select("pre") if ".consumer(" in block.get_text()]
 
 
 def test_a_record_without_calls_opens_with_its_consumer(catalog, ann, ada):
-    document = build_consumer_document() | {"contracts": []}
     group = 'Zoë\'s "workers" <&> \\'
-    document["topics"][0] |= {"consumer_groups": [group], "producer": "order-service"}
-    integrations.create(name="Events", slug="events", document=document, by=ann)
+    create_events(ann, consumer_groups=[group], producer="order-service")
     browser = sign_in(ada)
-    with QueryLimit(17):
-        page = browser.get(CONNECT)
-    [block] = BeautifulSoup(page.content, "lxml").select("#django-consumer")
+    with QueryLimit(18):
+        page = browser.get(f"{CONNECT}?kind=kafka")
+    [block] = BeautifulSoup(page.content, "lxml").select("#python-consumer")
     code = ast.unparse(ast.parse(block.get_text()))
-    assert f"integration.consumer({group!r}, TOPICS)" in code
-    assert f"{TOPIC!r}: dict(id_from='cloudevents', is_ordered=True)" in code
+    assert f".consumer({group!r}, [Subscription({TOPIC!r}, is_ordered=True)])" in code
     assert '<option value="payment-service" selected>' in page.text
     assert "the SDK only skips duplicates" in text(page)
+
+
+def test_the_kind_of_a_broker_is_asked_for_and_never_read_from_its_name(catalog, ann, ada):
+    create_events(ann)
+    page = read_page(sign_in(ada), "?kind=nonsense")
+    choices = page.select("nav[aria-labelledby=broker-question] a")
+    assert [choice.get_text(strip=True) for choice in choices] == [
+        "Kafka",
+        "RabbitMQ",
+        "Redis Streams",
+        "Another broker",
+    ]
+    assert page.select("pre") == []
+    assert "run_rabbitmq(" in list_programs(read_page(sign_in(ada), choices[1]["href"]))[0]
+
+
+@pytest.mark.parametrize(
+    ("kind", "word", "count"), [("kafka", "kafka", 4), ("rabbitmq", "rabbitmq", 4), ("redis-streams", "redis", 1)]
+)
+def test_a_connected_broker_gets_only_its_own_few_lines(catalog, ann, kind, word, count):
+    create_events(ann)
+    baker.make(Broker, slug="kafka-main", kind=kind, url="broker:1", environment=Environment.objects.first())
+    page = read_page(sign_in(ann), "?kind=other")
+    programs = list_programs(page)
+    assert len(programs) == count
+    for program in programs:
+        assert len(program.splitlines()) <= MAX_LINES
+        assert {name for name in ("kafka", "rabbitmq", "redis") if name in program.lower()} == {word}
+    assert "PostgreSQL" in page.select_one("#needs").parent.get_text()
+    assert page.select("#broker-question, #own-loop") == []
+    assert bool(page.select("#one-consumer")) == (kind != "kafka")
+
+
+def test_another_broker_needs_a_loop_of_your_own(catalog, ann):
+    create_events(ann)
+    baker.make(Broker, slug="kafka-main", kind="sqs", url="broker:1", environment=Environment.objects.first())
+    page = read_page(sign_in(ann))
+    assert "never acknowledge past an unfinished one" in " ".join(page.select_one("#own-loop").get_text().split())
+    assert list_programs(page) == []
+
+
+def test_a_group_has_lines_for_each_of_its_brokers(catalog, ann):
+    document = build_consumer_document() | {"contracts": []}
+    document["topics"] = [{"name": name, "broker": f"{name}-hub", "consumer_groups": [GROUP]} for name in ("a", "b")]
+    integrations.create(name="Events", slug="events", document=document, by=ann)
+    browser = sign_in(ann)
+    _, second = read_page(browser).select("nav[aria-label^=Contract] a")
+    assert second.get_text().split() == ["Consumer", GROUP, "on", "b-hub"]
+    program = list_programs(read_page(browser, f"{second['href']}&kind=kafka"))[0]
+    assert re.findall(r"Subscription\((.*?)\)", program) == ['"b"']
 
 
 def test_events_without_an_envelope_take_the_id_of_their_message(catalog, ann):
     document = build_consumer_document() | {"events": [{"name": "paid", "topic": TOPIC, "envelope": "none"}]}
     integrations.create(name="Events", slug="events", document=document, by=ann)
-    page = sign_in(ann).get(f"{CONNECT}?group={GROUP}")
-    blocks = BeautifulSoup(page.content, "lxml").select("pre[id$=-consumer]")
-    assert ['"message_id"' in block.get_text() for block in blocks] == [True] * 4
-    assert f"Events of {TOPIC} have no envelope" in text(page)
+    page = read_page(sign_in(ann), f"?group={GROUP}&kind=rabbitmq")
+    assert ['"message_id"' in program for program in list_programs(page)] == [True] * 4
+    assert TOPIC in page.select_one("#event-ids").get_text()
 
 
 def test_a_record_with_calls_and_topics_offers_both(catalog, ann):
     integrations.create(name="Events", slug="events", document=build_consumer_document(), by=ann)
     browser = sign_in(ann)
-    calls, consumer = BeautifulSoup(browser.get(CONNECT).content, "lxml").select("nav.choice a")
+    calls, consumer = read_page(browser).select("nav.choice a")
     assert "integration.http(" in text(browser.get(f"{CONNECT}{calls['href']}"))
-    assert f'integration.consumer("{GROUP}"' in text(browser.get(f"{CONNECT}{consumer['href']}"))
+    assert f'.consumer("{GROUP}"' in text(browser.get(f"{CONNECT}{consumer['href']}&kind=kafka"))
