@@ -92,7 +92,13 @@ def _list_java_steps(lines: Lines) -> list[Step]:
 
 
 def _list_node_steps(lines: Lines) -> list[Step]:
-    return [Step("node-install", "Install the SDK.", lines.install_commands["node"])]
+    client, need = "amqplib", ""
+    if lines.broker == "kafka":
+        client, need = "@platformatic/kafka", " Kafka's client needs Node.js 22.22 or later."
+    return [
+        Step("node-install", f"Install the SDK.{need}", f"{lines.install_commands['node']} {client} pg"),
+        lines.render(f"node-{lines.broker}", "Run this as consume.mjs."),
+    ]
 
 
 def _describe_topic(name: str, subscription: Subscription) -> dict[str, object]:

@@ -1,3 +1,48 @@
 """The blocks for Node.js as programs."""
 
-BUILDERS = {}
+import json
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.sdk.languages import install_node_packages
+from tests.sdk.pasted_consumers.brokers import KAFKA_SETTINGS
+from tests.sdk.pasted_consumers.editing import OWN_WORK, replace_once
+
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+NODE_22 = CACHE / "integration-registry/test-tools/node-22/bin/node"
+KAFKA_OPTIONS = {
+    "rebalanceTimeout": int(KAFKA_SETTINGS["max.poll.interval.ms"]),
+    "sessionTimeout": int(KAFKA_SETTINGS["session.timeout.ms"]),
+    "heartbeatInterval": int(KAFKA_SETTINGS["heartbeat.interval.ms"]),
+}
+WORK = (
+    'const { name } = message.json(); if (name === "fatal") process.kill(process.pid, "SIGKILL"); '
+    'await client.query("INSERT INTO effects VALUES ($1)", [name]);'
+)
+
+
+def write_program(code, folder):
+    modules = install_node_packages()
+    (folder / "node_modules").mkdir()
+    (folder / "node_modules/integration-registry-sdk").symlink_to(modules.parent)
+    for name in ("@platformatic", "amqplib", "pg"):
+        (folder / "node_modules" / name).symlink_to(modules / name)
+    (folder / "consume.mjs").write_text(OWN_WORK.sub(WORK, code))
+
+
+def build_for_rabbitmq(blocks, folder):
+    write_program(blocks["node-rabbitmq"], folder)
+    return ["node", "consume.mjs"]
+
+
+def build_for_kafka(blocks, folder, **options):
+    if not NODE_22.exists():
+        pytest.skip("Node.js 22, which Kafka's client needs: .ci/long consumers")
+    added = json.dumps(KAFKA_OPTIONS | options)
+    write_program(replace_once(blocks["node-kafka"], "{ bootstrapBrokers", f"{{ ...{added}, bootstrapBrokers"), folder)
+    return [str(NODE_22), "consume.mjs"]
+
+
+BUILDERS = {"node-rabbitmq": build_for_rabbitmq, "node-kafka": build_for_kafka}
