@@ -59,7 +59,7 @@ def test_the_kind_of_a_broker_is_asked_for_and_never_read_from_its_name(catalog,
 
 
 @pytest.mark.parametrize(
-    ("kind", "word", "count"), [("kafka", "kafka", 4), ("rabbitmq", "rabbitmq", 4), ("redis-streams", "redis", 1)]
+    ("kind", "word", "count"), [("kafka", "kafka", 4), ("rabbitmq", "rabbit", 4), ("redis-streams", "redis", 1)]
 )
 def test_a_connected_broker_gets_only_its_own_few_lines(catalog, ann, kind, word, count):
     create_events(ann)
@@ -69,7 +69,7 @@ def test_a_connected_broker_gets_only_its_own_few_lines(catalog, ann, kind, word
     assert len(programs) == count
     for program in programs:
         assert len(program.splitlines()) <= MAX_LINES
-        assert {name for name in ("kafka", "rabbitmq", "redis") if name in program.lower()} == {word}
+        assert {name for name in ("kafka", "rabbit", "redis") if name in program.lower()} == {word}
     assert "PostgreSQL" in page.select_one("#needs").parent.get_text()
     assert page.select("#broker-question, #own-loop") == []
     assert bool(page.select("#one-consumer")) == (kind != "kafka")
