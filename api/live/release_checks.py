@@ -12,6 +12,7 @@ from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.services.live import release_checks
 from registry.services.live.plans.notes import list_notes
+from registry.services.monitoring.alerting import missing_secrets
 
 PARAMETERS = (
     query_parameter("environment", "The slug of the environment. Required."),
@@ -103,6 +104,7 @@ class CanRelease(Endpoint):
         )
         warnings = release_checks.list_release_warnings(plan)
         warnings += [str(note) for note in list_notes(plan) if note.is_warning and str(note) not in warnings]
+        warnings += missing_secrets.list_warnings(plan)
         return ReleaseChecks(
             can_release=release_checks.is_possible(checks),
             warnings=warnings,

@@ -1,16 +1,22 @@
 """Release checks in the API, and the command with which CI asks for them."""
 
 from collections.abc import Callable
+from datetime import timedelta
 
 import httpx
 import pytest
 from django.test import Client
+from django.utils import timezone
 from integration_registry.__main__ import main
+from model_bakery import baker
 
-from registry.models import Integration, Person
+from registry.formats.monitoring.routing_tree import parse_routes
+from registry.models import Alertmanager, Integration, LoadedRoutes, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
+from tests import landscape
+from tests.alerting.versions import approve
 from tests.api.conftest import ClientFactory
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
@@ -76,6 +82,37 @@ def test_failing_calls_in_the_previous_environment_give_a_warning(approved, cata
 
     assert code == 0
     assert (warning in output + errors, warning in page) == (bool(failures), bool(failures))
+
+
+@pytest.mark.parametrize(
+    ("receiver", "minutes_ago", "environment", "warns"),
+    [
+        ({"name": "pagerduty: checkout"}, 0, "production", True),
+        ({"name": "monitoring/orders/pagerduty: checkout"}, 0, "production", True),
+        ({"name": "pagerduty: checkout", "pagerduty_configs": [{}]}, 0, "production", False),
+        ({"name": "pagerduty: earlier"}, 0, "production", False),
+        ({"name": "pagerduty: checkout"}, 10, "production", False),
+        ({"name": "pagerduty: checkout"}, 0, "staging", False),
+    ],
+)
+def test_a_receiver_without_its_secret_gives_a_warning(
+    approved, catalog, ann, sign, ask, receiver, minutes_ago, environment, warns
+):
+    metric = {"name": "error_rate_percent", "type": "gauge", "condition": "above", "threshold": "5"}
+    route = {"condition": "Errors", "channel": "pagerduty", "target": "checkout", "alerts": [metric["name"]]}
+    document = landscape.build_document(monitoring={"metrics": [metric], "alert_routes": [route]})
+    approve(document, ann, sign)
+    own_route = {"receiver": receiver["name"], "match": {"integration": SLUG}}
+    routes = parse_routes({"route": {"receiver": "unrouted", "routes": [own_route]}, "receivers": [receiver]})
+    read_at = timezone.now() - timedelta(minutes=minutes_ago)
+    production = catalog.environments["production"]
+    alertmanager = baker.make(Alertmanager, environment=production, read_at=read_at, common_routes=routes[""])
+    LoadedRoutes.objects.create(alertmanager=alertmanager, integration=approved, content=routes[SLUG])
+
+    code, _, errors = ask("can-release", SLUG, "--to", environment, "--strict")
+
+    warning = "warning: Alertmanager lacks the secret or server for PagerDuty checkout."
+    assert (code, [line for line in errors.splitlines() if "secret" in line]) == (0, [warning] if warns else [])
 
 
 def test_command_exit_code_reflects_the_check_result(approved: Integration, ann: Person, ask: RunCommand) -> None:

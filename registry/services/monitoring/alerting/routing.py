@@ -53,7 +53,7 @@ def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertE
     except UnknownPattern as error:
         doubt = Verdict(State.NOT_KNOWN, str(error))
         return Routing(doubt, doubt)
-    by_receiver = {_remove_namespace(route.receiver, signed): route for route in routes if route.receiver != REGISTRY}
+    by_receiver = {remove_namespace(route.receiver, signed): route for route in routes if route.receiver != REGISTRY}
     receivers = tuple(sorted(name for name, route in by_receiver.items() if route.has_destination))
     deliveries = {name: _check_delivery(name, name.partition(":")[0], alertmanager) for name in receivers}
     if missing := [name for name in signed if name not in by_receiver]:
@@ -62,7 +62,7 @@ def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertE
         reason = f"Alertmanager doesn't route an alert to {format_receivers(missing)}{instead}."
         verdict = Verdict(state, reason, was_set_up=evidence.had_routes)
     elif empty := [name for name in signed if name not in receivers]:
-        verdict = Verdict(State.NOT_LOADED, f"Alertmanager lacks the secret or server for {format_receivers(empty)}.")
+        verdict = Verdict(State.NOT_LOADED, describe_missing_secret(empty))
     elif any(by_receiver[name].has_quiet_hours for name in signed):
         verdict = _QUIET_HOURS
     else:
@@ -77,9 +77,13 @@ def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertE
     )
 
 
+def describe_missing_secret(receivers: list[str]) -> str:
+    return f"Alertmanager lacks the secret or server for {format_receivers(receivers)}."
+
+
 def _check_delivery(receiver: str, channel: str, alertmanager: Alertmanager) -> Verdict:
     failing = list_failing(alertmanager.notification_counts)
-    if own := [count for count in failing if _remove_namespace(count.receiver, [receiver]) == receiver]:
+    if own := [count for count in failing if remove_namespace(count.receiver, [receiver]) == receiver]:
         return Verdict(State.NOT_DELIVERED, describe_failures(own))
     if any(count.channel == channel and not count.receiver for count in failing):
         return Verdict(State.NOT_KNOWN, describe_failures(failing), is_installation_wide=True)
@@ -98,6 +102,6 @@ def _check_way_to_registry(routes: list[LoadedRoute], alertmanager: Alertmanager
     return Verdict(State.NOT_LOADED, "Alertmanager doesn't send the alert to the registry.")
 
 
-def _remove_namespace(receiver: str, signed: list[str]) -> str:
+def remove_namespace(receiver: str, signed: list[str]) -> str:
     """The Prometheus Operator puts a namespace and a resource before each name."""
     return next((name for name in signed if receiver.endswith(f"/{name}")), receiver)
