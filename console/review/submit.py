@@ -159,7 +159,7 @@ def _render_submit_page(
     typed = SubmissionForm.read(request)
     by_path = {problem.path: problem for problem in problems or []}
     findings = revisions.list_findings(draft)
-    justifications = readiness.load_last_justifications(integration, findings)
+    justifications = readiness.load_last_justifications(integration, draft.record, findings)
     root = build_tree(draft.record)
     questions = []
     for number, finding in enumerate(findings):

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from ..record import pointers
-from ..record.base import Part
+from ..record.base import Part, holds_parts
 from ..record.columns import Column
 from ..record.contracts import Operation
 from ..record.error_rows import ErrorRow
@@ -58,6 +58,28 @@ def find_successors(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
     if len(old) == len(new):
         successors |= {index: index for index in free if index not in successors}
     return successors
+
+
+def trace_back(old: Part, new: Part, pointer: str) -> str:
+    """Return the pointer that a place of `new` had in `old`, where the items on its way may have had other names."""
+    old_node: Any = old
+    new_node: Any = new
+    old_pointer = ""
+    for step in pointers.split(pointer):
+        if not step.startswith("["):
+            old_pointer = pointers.join(old_pointer, step)
+            old_node, new_node = getattr(old_node, step, ()), getattr(new_node, step, ())
+            continue
+        new_steps = pointers.list_item_steps(new_node) if holds_parts(new_node) else []
+        index = new_steps.index(step) if step in new_steps else -1
+        origin = match(old_node, new_node).get(index) if new_steps else None
+        if origin is None:
+            old_pointer += step
+            old_node = new_node = ()
+        else:
+            old_pointer += pointers.list_item_steps(old_node)[origin]
+            old_node, new_node = old_node[origin], new_node[index]
+    return old_pointer
 
 
 def _is_alike(old: Part, new: Part) -> bool:

@@ -166,7 +166,9 @@ def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
     house_findings = house.check(file.record, rules, is_wider_binding=is_binding)
     findings = list(dict.fromkeys([*revisions.check_record(revision, file.record), *house_findings]))
     step.findings = sorted(((file.find_line(finding.path), finding) for finding in findings), key=lambda pair: pair[0])
-    last_justifications = readiness.load_last_justifications(revision.integration, findings) if step.current else {}
+    last_justifications = {}
+    if step.current:
+        last_justifications = readiness.load_last_justifications(revision.integration, file.record, findings)
     warnings = {finding.key for finding in findings if finding.severity == Severity.WARNING}
     step.justifications = last_justifications | {
         key: text for key, text in file.justifications.items() if key in warnings and text.strip()

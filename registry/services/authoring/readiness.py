@@ -1,7 +1,9 @@
 """Decides whether a draft can be submitted for review as it is."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from registry.design.diff.matching import trace_back
+from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Revision
 from registry.services.authoring import revisions, verdicts
@@ -22,18 +24,27 @@ class Readiness:
 
 def assess(draft: Revision) -> Readiness:
     findings = revisions.list_findings(draft)
-    justifications = load_last_justifications(draft.integration, findings)
+    justifications = load_last_justifications(draft.integration, draft.record, findings)
     still_open = [
         finding for finding in findings if finding.severity != Severity.HINT and finding.key not in justifications
     ]
     return Readiness(verdicts.judge_draft(draft.based_on, draft), still_open, justifications)
 
 
-def load_last_justifications(integration: Integration, findings: list[Finding]) -> dict[str, str]:
-    """Return the justifications that these warnings had in the last review."""
-    last = integration.reviews.order_by("-submitted_at", "-id").values_list("justifications", flat=True).first() or {}
-    return {
-        finding.key: last[finding.key]
-        for finding in findings
-        if finding.severity == Severity.WARNING and finding.key in last
-    }
+def load_last_justifications(integration: Integration, record: DesignRecord, findings: list[Finding]) -> dict[str, str]:
+    """Return the justifications that the warnings of this record had in the last review, also before a rename."""
+    last_review = integration.reviews.order_by("-submitted_at", "-id").only("justifications").first()
+    if last_review is None:
+        return {}
+    last_texts = last_review.justifications
+    warnings = [finding for finding in findings if finding.severity == Severity.WARNING]
+    justifications = {warning.key: last_texts[warning.key] for warning in warnings if warning.key in last_texts}
+    unjustified = [warning for warning in warnings if warning.key not in justifications]
+    # A key names the warning's place, so a rename leaves both a warning and a justification over.
+    if unjustified and len(justifications) < len(last_texts):
+        last_record = last_review.record
+        for warning in unjustified:
+            last_key = replace(warning, path=trace_back(last_record, record, warning.path)).key
+            if last_key in last_texts:
+                justifications[warning.key] = last_texts[last_key]
+    return justifications

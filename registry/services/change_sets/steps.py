@@ -169,7 +169,7 @@ def describe_review(
         requirement=requirements.decide_requirement(base, revision, by, record, submission=Submission.IN_CONSOLE),
         submitted_by=by,
     )
-    reasons = readiness.load_last_justifications(integration, findings)
+    reasons = readiness.load_last_justifications(integration, record, findings)
     warnings: list[ShownWarning] = []
     for finding in findings:
         if finding.severity == Severity.WARNING:

@@ -64,7 +64,7 @@ def submit(
     requirement = requirements.decide_requirement(integration.in_force, locked_draft, author, submission=submission)
     is_required = requirements.needs_justifications(requirement)
     if keeps_justifications and not justification:
-        last_justifications = readiness.load_last_justifications(integration, visible_findings)
+        last_justifications = readiness.load_last_justifications(integration, locked_draft.record, visible_findings)
         justifications = last_justifications | dict(justifications or {})
     reasons = _validate_justifications(
         visible_findings, justifications or {}, justification, validator, is_required=is_required

@@ -75,6 +75,24 @@ def test_justifications_of_the_last_review_are_filled_in(draft, ann):
     assert "from the last review" in text(page)
 
 
+@pytest.mark.slow
+def test_a_justification_follows_a_renamed_contract_but_not_to_a_new_one(draft, ann):
+    [contract] = landscape.build_document()["contracts"]
+    contract["authentication"]["header"] = "X-Token"
+    reviews.withdraw(submit(ann, contracts=[contract]), by=ann, reason="Wrong name")
+    contracts = [contract | {"name": "refunds", "expected_requests_per_minute": 1}, contract | {"name": "billing"}]
+    draft.refresh_from_db()
+    revisions.save(draft, draft.document | {"contracts": contracts}, by=ann, if_match=draft.etag)
+
+    fields = form(sign_in(ann).get(SUBMIT), "submit")
+
+    answers = {name.partition(" ")[2]: answer.strip() for name, answer in fields.items() if name.endswith(".header")}
+    assert answers == {
+        "contracts[refunds].authentication.header": "",
+        "contracts[billing].authentication.header": "Agreed.",
+    }
+
+
 def test_the_submit_page_says_that_a_review_cannot_finish(draft, ann, cora, ivy, zoe):
     assert "can't finish" not in text(sign_in(ann).get(SUBMIT))
     Membership.objects.filter(person=ivy).update(person=cora)
