@@ -35,7 +35,7 @@ format:
 	@$(PY) manage.py install
 	@.venv/bin/ruff format -q .
 	@.venv/bin/ruff check -q --fix .
-	@.venv/bin/djangofmt -q --extend-exclude=templates/console/document templates
+	@.venv/bin/djangofmt -q templates
 	@.venv/bin/python -m server.biome check --write
 
 pictures:

@@ -8,8 +8,6 @@ import time
 from server.places import PROJECT, VENV
 
 TYPED_PATHS = ("registry", "console", "api", "server", "bench", "tests", "sdk", "deploy/package", "manage.py")
-PROSE_TEMPLATES = "templates/console/document"
-"""Neither formatted here nor by `make format`, because djangofmt splits the tags inside a long sentence."""
 
 
 def list_commands() -> dict[str, list[str]]:
@@ -26,7 +24,7 @@ def list_commands() -> dict[str, list[str]]:
             "templates",
             "registry/document/templates",
         ],
-        "template format": [get_tool_path("djangofmt"), "--check", f"--extend-exclude={PROSE_TEMPLATES}", "templates"],
+        "template format": [get_tool_path("djangofmt"), "--check", "templates"],
         "JavaScript and CSS": [sys.executable, "-m", "server.biome", "check", "--error-on-warnings"],
         "settings": [*django, "check", "--fail-level", "WARNING"],
         "migrations": [*django, "makemigrations", "--check", "--dry-run"],
