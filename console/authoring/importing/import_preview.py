@@ -206,7 +206,12 @@ def build_preview(upload: Upload, answers: Answers, draft: Revision | None, *, i
     if guessed or parsed.format == "markdown":
         stated_urls = parsed.stated_urls | previous.moved_urls
         urls = place_base_urls(
-            document, before, stated_urls=stated_urls, choices=effective.environments, environments=environments
+            document,
+            before,
+            stated_urls=stated_urls,
+            choices=effective.environments,
+            environments=environments,
+            previous_documents=previous.documents,
         )
     if not draft:
         urls = overruling.apply_to_contracts(document, urls)

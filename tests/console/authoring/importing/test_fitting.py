@@ -81,6 +81,27 @@ def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revi
     assert f"{ADDRESS} is already in the draft, for production." in text(page)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("description", ["Production", "Sandbox"])
+def test_a_url_that_was_left_out_stays_out_of_a_second_import(
+    browser: Client, draft: Revision, ann: Person, description: str
+) -> None:
+    document = landscape.build_document()
+    del document["contracts"][0]["base_urls"]
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    content = STOCK.replace(f'"{ADDRESS}"', f'"https://a.example", description: {description}')
+    page = upload_file(browser, content, url=IMPORT_INTO_DRAFT)
+    assert resubmit(browser, page, create="1", **choose_environment(page, "-")).status_code == 302
+
+    page = upload_file(browser, content.replace("count", "quantity"), url=IMPORT_INTO_DRAFT)
+
+    assert list_addresses(page) == list_addresses(resubmit(browser, page)) == []
+    wanted = resubmit(browser, page, **choose_environment(page, "staging"))
+    assert list_addresses(wanted) == [("staging", "https://a.example")]
+    other_server = upload_file(browser, content.replace("a.example", "b.example"), url=IMPORT_INTO_DRAFT)
+    assert [url for _, url in list_addresses(other_server)] == ["https://b.example"]
+
+
 def test_a_ticked_operation_decides_an_open_type(browser: Client) -> None:
     page = tick_all(browser, upload_file(browser, SHIPPING, "shipping.md"))
     assert page.context["preview"].record.overview.type == "synchronous"
