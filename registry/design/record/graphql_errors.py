@@ -7,7 +7,7 @@ from .error_rows import ErrorRow
 
 CALLER_ACTIONS = ("fix_request", "check_resource")
 FAILED_MARK = "Counts as failed"
-"""What the document writes after the action of such a row."""
+"""What the document writes after the action of such a row. In Markdown, it heads a column."""
 _NEVER_FAILED = re.compile(
     "not.?found|bad.?user.?input|validation|persisted_?query_?not_?(?:found|supported)", re.IGNORECASE
 )

@@ -202,6 +202,20 @@ def test_a_marked_row_keeps_its_action_when_the_word_file_is_imported(catalog, a
 
 
 @pytest.mark.slow
+def test_markdown_and_the_web_page_mark_the_same_rows_as_the_document(catalog, ann):
+    errors = [DECLINED, {"status": "200", "code": "NO_SUCH_CARD", "action": "check_resource"}]
+    client = start_with(ann, errors=errors, retries_only_queries=True)
+    markdown, web_page = (client.get(f"/integrations/{SLUG}/exports/{name}/") for name in ("markdown", "html"))
+
+    table = parse(web_page.content).find("th", string=MARK).find_parent("table")
+    assert [row.select("td")[-1].text == "yes" for row in table.select("tbody tr")] == [True, False]
+    assert f"| Consumer Action | {MARK} |" in markdown.text
+    imported = import_file(markdown.content, "record.md")
+    assert imported.document["contracts"][0]["errors"] == errors
+    assert MARK.lower() not in repr(imported.left_out).lower()
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "titles"),
     [

@@ -9,6 +9,7 @@ from registry.design.record import DesignRecord, labels
 from registry.design.record.base import Part
 from registry.design.record.columns import Column
 from registry.design.record.contracts import Authentication, Contract, Definition, Header, Operation, Parameter
+from registry.design.record.graphql_errors import FAILED_MARK, counts_as_failed
 from registry.design.record.policy import (
     LIVE_PARTS,
     OPERATION_PARTS,
@@ -90,10 +91,17 @@ def _write_contract(contract: Contract, pointer: str) -> Iterator[Piece]:
         yield from _write_operation(operation)
         yield BlockEnd(operation_pointer)
     yield write_heading(4, "Error Handling")
-    rows = [(row.status, row.code, format_choice(row.action), row.notes) for row in contract.errors]
-    yield write_table(("HTTP Status", "Error Code", "Consumer Action"), rows, optional=("Notes",))
+    yield _write_errors(contract)
     yield BlockEnd(f"{pointer}.errors")
     yield from _write_policy(contract.policy, f"{pointer}.policy")
+
+
+def _write_errors(contract: Contract) -> str:
+    rows = []
+    for row in contract.errors:
+        failed = "yes" if contract.reads_graphql and counts_as_failed(contract, row) else None
+        rows.append((row.status, row.code, format_choice(row.action), row.notes, failed))
+    return write_table(("HTTP Status", "Error Code", "Consumer Action"), rows, optional=("Notes", FAILED_MARK))
 
 
 def _format_idempotency(contract: Contract) -> RawMarkdown:

@@ -283,7 +283,7 @@ class TableReader(DocumentBuilder, ABC):
         own_action = ""
         for line, column, cell in cells:
             raw = cell.removesuffix(f" {FAILED_MARK}") if place == "errors" else cell
-            if NOTHING.fullmatch(raw):
+            if NOTHING.fullmatch(raw) or (place, column) == ("errors", FAILED_MARK.lower()):
                 continue
             parser = self.find_column_parser(place, column)
             if self.is_blank(raw):
