@@ -223,14 +223,22 @@ class BrokerField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic 
         return f"{obj.slug}, {obj.environment.name} ({obj.get_kind_display()})"
 
 
+class KindField(forms.CharField):
+    is_sometimes_required = True
+    """It depends on the chosen broker, so the label doesn't say “optional”."""
+
+    def __init__(self, *, label: str) -> None:
+        super().__init__(required=False, max_length=20, label=label, help_text=KINDS_HELP)
+
+
 class SourceForm(SourceSettingsForm):
     """A new source: a topic, and where its failed messages are stored."""
 
     broker = BrokerField(Broker.objects.none(), empty_label="Choose…")
     topic = forms.ChoiceField(help_text="The topic in the approved design that messages are sent back to.")
-    topic_kind = forms.CharField(required=False, max_length=20, label="Kind of topic", help_text=KINDS_HELP)
+    topic_kind = KindField(label="Kind of topic")
     place = forms.CharField(max_length=300, help_text="The queue, stream or topic that receives failed messages.")
-    place_kind = forms.CharField(required=False, max_length=20, label="Kind of place", help_text=KINDS_HELP)
+    place_kind = KindField(label="Kind of place")
     field_order = ("broker", "topic", "topic_kind", "place", "place_kind")
 
     def __init__(self, *args: Any, topics: list[str], **kwargs: Any) -> None:

@@ -254,7 +254,7 @@ def test_source_form_explains_a_design_without_topics(catalog: landscape.Catalog
 def test_rabbitmq_needs_both_kinds_in_any_letter_case(approved: Integration, queues: Broker, cora: Person) -> None:
     client, address = sign_in(cora), reverse("source-new", args=[SLUG])
     page = client.get(address)
-    assert text(page).count("Required for RabbitMQ") == 2
+    assert "Kind of topic Required for RabbitMQ" in text(page) and "Kind of place Required for RabbitMQ" in text(page)
     form_data = form(page) | {"broker": str(queues.pk), "topic": TOPIC, "place": "orders.dead"}
     refusal = text(client.post(address, form_data))
     assert "Kind of topic : Is missing." in refusal and "Kind of place : Is missing." in refusal
