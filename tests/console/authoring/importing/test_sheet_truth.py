@@ -2,13 +2,14 @@
 
 import csv
 import io
+import re
 
 import pytest
 
 from registry.models import Integration, System, Team
 from tests.console.authoring.importing.imported import load_draft, load_roles
 from tests.console.authoring.importing.sheet_previews import assign, upload
-from tests.console.browsing import read_fragment_form
+from tests.console.browsing import read_fragment_form, text
 from tests.console.document.blocks import Window, parse, read_text
 
 pytestmark = pytest.mark.slow
@@ -88,8 +89,8 @@ def test_the_source_writes_the_file_and_nobody_is_said_to_connect(client, ann):
     import_sheet(client, ann, "Source,Target,Protocol\nLedger,Bank,SFTP")
     [contract] = load_draft("ledger-to-bank").record.contracts
     assert getattr(contract, contract.definition.written_by or "name") == "ledger"
-    page = client.get("/integrations/ledger-to-bank/design/").text
-    assert "receives data from" in page
+    page = text(client.get("/integrations/ledger-to-bank/design/"))
+    assert re.search(r"Bank receives Files from Ledger ?\.", page)
     assert "connects to" not in page and "direction not stated" not in page
 
 
