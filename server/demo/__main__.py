@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 import redis
-from integration_registry import Integration, Registry
+from integration_registry import Registry
 
 from registry.demo import services, switchboard
 from server.demo import file_jobs, loyalty, provider
 from server.demo.caller import Caller
-from server.demo.page import Behavior, SharedBehavior
+from server.demo.page import SharedBehavior
 from server.demo.plain_callers import keep_calling
 from server.demo.prometheus import DemoPrometheus
 from server.places import DEMO_ACCESS_FILE, get_state_folder
@@ -35,7 +35,7 @@ def main() -> int:
     access = json.loads((get_state_folder() / DEMO_ACCESS_FILE).read_text())
     prometheus = DemoPrometheus(sys.argv[1], access["alerting_token"])
     try:
-        run(sys.argv[1], redis.Redis.from_url(access["streams"]), access["tokens"], prometheus)
+        run(sys.argv[1], access["streams"], access["tokens"], prometheus)
     except KeyboardInterrupt:
         return 0
     finally:
@@ -43,8 +43,9 @@ def main() -> int:
     return 1
 
 
-def run(registry_url: str, streams: redis.Redis, tokens: dict[str, str], prometheus: DemoPrometheus) -> None:
+def run(registry_url: str, streams_url: str, tokens: dict[str, str], prometheus: DemoPrometheus) -> None:
     """Return when a thread has failed, so that the supervisor starts everything again."""
+    streams = redis.Redis.from_url(streams_url)
     deployments = [deployment for deployment in services.load_deployments() if deployment.key in tokens]
     traffic = {traffic.integration: traffic for deployment in deployments for traffic in deployment.traffic}
     plain_calls = services.load_plain_calls()
@@ -65,7 +66,10 @@ def run(registry_url: str, streams: redis.Redis, tokens: dict[str, str], prometh
             if caller.integration.name == provider.BREAKABLE:
                 payment_callers.append(caller)
             if caller.integration.name == loyalty.INTEGRATION:
-                tasks.append(partial(read_orders, streams, behavior, caller.integration))
+                loyalty.create_groups(streams)
+                tasks.append(
+                    partial(loyalty.read_orders, streams_url, get_state_folder(), behavior, caller.integration)
+                )
                 tasks.append(partial(loyalty.deliver_orders, streams, ORDER_EVERY_S))
     threads = [threading.Thread(target=task, daemon=True) for task in tasks]
     for thread in threads:
@@ -89,13 +93,6 @@ def create_callers(
         if deployment.fetches_files_of:
             registry.integration(deployment.fetches_files_of)
         registry.report_soon()
-
-
-def read_orders(streams: redis.Redis, behavior: Behavior, integration: Integration) -> None:
-    service = loyalty.Loyalty(streams, get_state_folder(), behavior, integration)
-    for position, entry in service.entries():
-        if position:
-            service.handle(position, entry)
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import redis
-from integration_registry import Message, Registry, Subscription
+from integration_registry import Integration, Message, Registry, Subscription
 
 from registry.demo import letters
 from server.demo.page import Behavior, Handler, Server, SharedBehavior
@@ -62,8 +62,16 @@ class Loyalty:
         self.behavior.count("booked")
 
 
-def create_groups(streams: redis.Redis, config: dict[str, Any]) -> None:
+def read_orders(url: str, folder: Path, behavior: Behavior, integration: Integration) -> None:
+    config, service = letters.load_config(), Loyalty(folder, behavior)
+    subscription = Subscription(config["topic"], id_from="header:message-id", is_ordered=True)
+    consumer = integration.consumer(config["group"], [subscription])
+    consumer.run_redis(url, service.connect, service.book_points, member=MEMBER)
+
+
+def create_groups(streams: redis.Redis) -> None:
     """Both begin at the end of their streams, after the history that the demo has loaded."""
+    config = letters.load_config()
     for stream, group in ((config["topic"], config["group"]), (config["place"], "dead-letter-desk")):
         try:
             streams.xgroup_create(stream, group, id="$", mkstream=True)
@@ -101,14 +109,12 @@ def main() -> int:
             Server(int(port), Page) as server,
         ):
             threading.Thread(target=server.serve_forever, args=(0.1,), daemon=True).start()
-            config, service = letters.load_config(), Loyalty(Path(folder), Page.behavior)
-            create_groups(streams, config)
-            subscription = Subscription(config["topic"], id_from="header:message-id", is_ordered=True)
-            consumer = registry.integration(INTEGRATION, wait_s=5).consumer(config["group"], [subscription])
+            create_groups(streams)
+            integration = registry.integration(INTEGRATION, wait_s=5)
             threading.Thread(target=deliver_orders, args=(redis.Redis.from_url(url),), daemon=True).start()
             threading.Thread(target=print_counts, args=(Page.behavior,), daemon=True).start()
             print("ready")
-            consumer.run_redis(url, service.connect, service.book_points, member=MEMBER)
+            read_orders(url, Path(folder), Page.behavior, integration)
     except KeyboardInterrupt:
         return 0
     return 0

@@ -107,3 +107,19 @@ OfflineRegistry({"shop": {}}).integration("shop").consumer("billing", "orders").
     source = Path(integration_registry.__file__).parents[1]
     process = subprocess.run([sys.executable, "-B", "-c", program], cwd=source, capture_output=True, text=True)
     assert 'pip install "confluent-kafka>=' in process.stderr
+
+
+def test_a_loop_in_a_daemon_thread_lets_the_process_end():
+    program = """
+import sqlite3, threading
+from integration_registry import OfflineRegistry
+consumer = OfflineRegistry({"shop": {}}).integration("shop").consumer("billing", "orders")
+has_begun = threading.Event()
+def connect():
+    has_begun.set()
+    return sqlite3.connect(":memory:")
+threading.Thread(target=consumer._run, args=([], connect, print), daemon=True).start()
+assert has_begun.wait(20)
+"""
+    source = Path(integration_registry.__file__).parents[1]
+    assert subprocess.run([sys.executable, "-B", "-c", program], cwd=source, timeout=30).returncode == 0

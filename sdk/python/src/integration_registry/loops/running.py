@@ -5,9 +5,9 @@ import logging
 import signal
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Protocol
 
 from ..consumers.answers import Answer
@@ -41,14 +41,9 @@ class Loop:
     def run(self, listeners: Sequence[Listener]) -> None:
         if inspect.iscoroutinefunction(self.handler):
             raise TypeError("a loop's handler can't be asynchronous: use receive_async in a loop of your own")
-        with _stop_at_signal(self.stopping), ThreadPoolExecutor(len(listeners) + 1, "registry-consumer") as threads:
-            tasks = [threads.submit(self._keep_listening, listener) for listener in listeners]
-            tasks.append(threads.submit(self._keep_forgetting))
-            try:
-                for task in tasks:
-                    task.result()
-            finally:
-                self.stopping.set()
+        tasks = [partial(self._keep_listening, listener) for listener in listeners]
+        with _stop_at_signal(self.stopping):
+            _run_in_threads([*tasks, self._keep_forgetting], self.stopping)
 
     def ask(self, message: Message) -> Answer:
         try:
@@ -97,6 +92,28 @@ def explain_missing_client(requirement: str) -> Iterator[None]:
     except ImportError as error:
         advice = f'pip install "{requirement}"'
         raise ImportError(f"the broker's client is missing or too old ({error}): {advice}") from error
+
+
+def _run_in_threads(tasks: Sequence[Callable[[], None]], stopping: threading.Event) -> None:
+    """Raise the first error of any task. An executor would keep the process from ending, also under a daemon thread."""
+    errors: list[BaseException] = []
+
+    def run(task: Callable[[], None]) -> None:
+        try:
+            task()
+        except BaseException as error:
+            errors.append(error)
+
+    threads = [threading.Thread(target=run, args=(task,), name="registry-consumer") for task in tasks]
+    for thread in threads:
+        thread.start()
+    try:
+        for thread in threads:
+            thread.join()
+    finally:
+        stopping.set()
+    if errors:
+        raise errors[0]
 
 
 @contextmanager
