@@ -1,6 +1,7 @@
 """A signer reads a first version as its document, inside the signing form."""
 
 import re
+from typing import Any
 
 import pytest
 from bs4 import BeautifulSoup
@@ -24,14 +25,14 @@ def submit_two(author):
 
 def test_a_fold_loads_its_document(ann, zoe):
     submit_two(ann)
-    page = BeautifulSoup(open_page(zoe).content, "lxml")
+    page: Any = BeautifulSoup(open_page(zoe).content, "lxml")
     assert "payments.example.com" not in page.text
     assert " › " not in page.select_one(".set-first").parent.text
 
     for slug, fold in zip(("one", "two"), page.select(".set-first details"), strict=True):
         assert fold.a["href"] == f"/integrations/{slug}/review/"
         response = sign_in(zoe).get(fold["hx-get"], headers={"HX-Request": "true"})
-        document = BeautifulSoup(response.content, "lxml").article
+        document: Any = BeautifulSoup(response.content, "lxml").article
         assert "https://payments.example.com/v1" in document.text
         assert document.find("td", string=slug).find_next_sibling().select_one("s, del").text == "30"
         assert not document.select("form, [name], button:not([type=button]), a[href^='/']:not([target])")

@@ -17,7 +17,7 @@ from integration_registry.loops import running
 @pytest.fixture
 def consumer():
     settings = {"shop": {"topics": {"orders": {"deduplication_window": "PT1H"}}}}
-    return OfflineRegistry(settings).integration("shop").consumer("billing", Subscription("orders"))
+    return OfflineRegistry(settings).integration("shop").consumer("billing", [Subscription("orders")])
 
 
 @pytest.fixture
@@ -32,7 +32,7 @@ def ignore(database, message):
 def test_a_loop_creates_its_table_and_forgets_old_ids(consumer, connect, monkeypatch):
     monkeypatch.setattr(running, "FIRST_FORGET_S", 0.01)
     monkeypatch.setattr(running, "FORGET_EVERY_S", 0.01)
-    reasons = []
+    reasons: list[str] = []
 
     def listen(loop):
         reasons.extend(loop.ask(Message("orders", {"id": 1})).reason for _ in range(2))

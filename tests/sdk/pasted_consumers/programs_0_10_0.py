@@ -72,8 +72,8 @@ def build_django(broker, blocks, folder):
 def render_blocks(group, topic):
     name = json.dumps(topic)
     described = {"name": name, "spring_name": name.replace("{", "#{'{'}"), "id_from": "cloudevents"}
-    context = {"slug": INTEGRATION, "group": json.dumps(group), "topic_literals": name}
-    context["topics"] = [described | {"is_ordered": False}]
+    topics = [{**described, "is_ordered": False}]
+    context = {"slug": INTEGRATION, "group": json.dumps(group), "topic_literals": name, "topics": topics}
     return {path.stem: Engine().from_string(path.read_text()).render(Context(context)) for path in LINES.iterdir()}
 
 

@@ -53,7 +53,7 @@ def test_boot_skips_aborted_events_unless_the_service_asks_for_them(billing, mai
     producer = confluent_kafka.Producer(broker.settings | {"transactional.id": broker.topic})
     producer.init_transactions(60)
     producer.begin_transaction()
-    producer.produce(broker.topic, *build_events("aborted"), partition=1)
+    producer.produce(broker.topic, build_events("aborted")[0], partition=1)
     producer.flush(60)
     producer.abort_transaction(60)
     broker.publish(*build_events("last"), partition=1)

@@ -94,7 +94,7 @@ def test_a_waiting_message_keeps_its_tries_if_its_partition_stays(billing, broke
 
 def test_rebalances_and_kills_keep_the_order_of_each_key(billing, broker, registry):
     sign_delays(registry, broker, 300, 1_500)
-    good_names = {key: [] for key in KEYS}
+    good_names: dict[str, list[str]] = {key: [] for key in KEYS}
     bad_names = []
 
     def send_batch():

@@ -1,5 +1,7 @@
 """Each meaning that is offered for a column takes effect, or says why not beside the choice."""
 
+from typing import Any
+
 import pytest
 from bs4 import BeautifulSoup
 from django.core.files.uploadedfile import SimpleUploadedFile
@@ -28,7 +30,8 @@ def test_a_team_follows_the_role_of_source_and_target(client, ann, meaning, team
     assert "its team is kept as a note" in client.post(url, answers | {"refresh": "1"}).text
     client.post(url, answers)
 
-    records = {integration.slug: integration.current.record for integration in Integration.objects.all()}
+    integrations: Any = Integration.objects.all()
+    records = {integration.slug: integration.current.record for integration in integrations}
     parties = [party for record in records.values() for party in record.parties]
     assert {party.system: party.team for party in parties if party.team} == teams
     assert "Security" in records["mystery"].notes[0].text
@@ -44,7 +47,7 @@ def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
     for meaning in {option["value"] for option in options} - {"note:", "skip"}:
         response = client.post(url, {name: meaning, "refresh": "1"})
         [new] = response.context["plan"].landscape.integrations.values()
-        page = BeautifulSoup(response.text, "html.parser")
+        page: Any = BeautifulSoup(response.text, "html.parser")
         beside = page.find(id=page.select_one(f'[name="{name}"]')["aria-describedby"]).text
         if ("Extra: High" in str(new.document)) != ("Kept as a note" in beside):
             ignored.append(meaning)
@@ -55,7 +58,7 @@ def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
 
 def test_new_integration_leads_a_spreadsheet_to_its_import(client, ann):
     client.force_login(ann)
-    page = BeautifulSoup(client.get("/integrations/new/").text, "html.parser")
+    page: Any = BeautifulSoup(client.get("/integrations/new/").text, "html.parser")
     assert page.main.find("a", string="Import a spreadsheet")["href"] == "/landscape/import/"
 
     sheet = SimpleUploadedFile("Flows.CSV", FLOWS.encode())

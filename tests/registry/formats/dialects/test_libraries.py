@@ -155,7 +155,8 @@ def test_urllib3_reconnects_only_where_the_design_says_so(reconnects: bool, atte
     with socket.socket() as closed_port:
         # A port that is bound, but doesn't listen, refuses each connection.
         closed_port.bind(("127.0.0.1", 0))
-        with urllib3.HTTPConnectionPool(*closed_port.getsockname(), retries=retry, timeout=timeout) as pool:
+        host, port = closed_port.getsockname()
+        with urllib3.HTTPConnectionPool(host, port, retries=retry, timeout=timeout) as pool:
             with pytest.raises(MaxRetryError):
                 pool.request("GET", "/")
             assert pool.num_requests == attempts

@@ -42,7 +42,7 @@ Partition = tuple[str, int]
 
 class KafkaListener:
     def __init__(self, settings: Mapping[str, Any], group: str, subscriptions: Sequence[Subscription]) -> None:
-        consumer_settings = OFFSET_SETTINGS | {"group.id": group}
+        consumer_settings = {**OFFSET_SETTINGS, "group.id": group}
         _refuse_changes(settings, consumer_settings | CONFIRM_SETTINGS)
         self._consumer_settings: dict[str, Any] = {**CONSUMER_DEFAULTS, **settings, **consumer_settings}
         self._producer_settings: dict[str, Any] = {**PRODUCER_DEFAULTS, **settings, **CONFIRM_SETTINGS}
