@@ -5,8 +5,9 @@ import re
 from ...record.contracts import Contract, Operation
 from ...record.derived_values import list_named_operations
 from ...record.findings import Severity
-from ...record.policy import OperationPolicy
+from ...record.policy import OperationPolicy, Retry
 from ...record.repeats import UNSAFE_METHODS, build_call, is_repeated
+from ...record.retried_failures import find_retried
 from ..base import RuleResults, Scope, rule
 from .retry import may_repeat_completed_call
 
@@ -32,25 +33,31 @@ def check_keyless_writes(scope: Scope[Contract]) -> RuleResults:
     if header.lower() not in declared_names and not any(map(KEY_HEADER.fullmatch, declared_names)):
         return
     writes = [operation for operation in list_named_operations(contract) if operation.method in UNSAFE_METHODS]
-    calls = [
-        f"{write.method} {write.path or write.name or ''}".strip()
-        for write in writes
-        if header.lower() not in _list_header_names(write) and _is_retried_for_key(contract, write)
-    ]
+    calls = []
+    severity = Severity.HINT
+    for write in writes:
+        retries = [] if header.lower() in _list_header_names(write) else _list_retries_for_key(contract, write)
+        # The list may name only 429, while the error table retries 503. A hint stops no older pipeline.
+        if any(map(may_repeat_completed_call, retries)):
+            severity = Severity.WARNING
+        elif not any(retry.max_retries and find_retried(contract, retry).may_follow_work for retry in retries):
+            continue
+        calls.append(f"{write.method} {write.path or write.name or ''}".strip())
     if calls:
         message = f"Retried without taking {header}, so it may be carried out several times: {', '.join(calls)}."
         fix = "Add an operation policy with idempotent: no and 0 retries, or add the header if the provider takes it."
-        yield "operations", message, fix
+        yield "operations", message, fix, severity
 
 
 def _list_header_names(operation: Operation) -> set[str]:
     return {header.name.lower() for header in operation.headers if header.name}
 
 
-def _is_retried_for_key(contract: Contract, write: Operation) -> bool:
+def _list_retries_for_key(contract: Contract, write: Operation) -> list[Retry]:
+    """Return the write's retries in each environment, if only the key allows them."""
     common = contract.policy
     overrides = next((policy for policy in common.operations if policy.operation == write.name), OperationPolicy())
     if overrides.idempotent or not is_repeated(build_call(contract, write, overrides)):
-        return False
+        return []
     policies = [common, *(common.for_environment(row.environment or "") for row in common.environments)]
-    return any(may_repeat_completed_call(policy.for_operation(overrides).retry) for policy in policies)
+    return [policy.for_operation(overrides).retry for policy in policies]
