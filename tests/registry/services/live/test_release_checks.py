@@ -5,8 +5,9 @@ from typing import Any
 
 import pytest
 from django.utils import timezone
+from model_bakery import baker
 
-from registry.models import Environment, Integration, Person
+from registry.models import DeadLetterGroup, Environment, GroupHour, Integration, Person
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, release_checks, releases
@@ -148,3 +149,17 @@ def test_no_dead_letters_only_pass_if_the_queue_was_lately_read_to_its_end(
     letters.create_source(approved, broker, by=oncall, looked_at=now, read_through_at=read_through_at, trouble=trouble)
     assert check_release(approved, "production")["dead_letters"] == state
     assert get_states(release_checks.check_retirement(approved))["dead_letters"] == state
+
+
+def test_the_check_of_dead_letters_names_the_hour_from_which_it_counts(approved, catalog, oncall, monkeypatch):
+    production = catalog.environments["production"]
+    source = letters.create_source(approved, letters.create_broker(production), by=oncall)
+    group = baker.make(DeadLetterGroup, source=source)
+    now = timezone.now().replace(hour=10, minute=5, second=0, microsecond=0)
+    for hour, count in ((8, 100), (9, 2), (10, 1)):
+        baker.make(GroupHour, group=group, hour=now.replace(hour=hour, minute=0), letters=count)
+    monkeypatch.setattr(timezone, "now", lambda: now)
+
+    checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
+
+    assert checks["dead_letters"].text == "Messages that failed in Production since 09:00 UTC: 3."
