@@ -28,7 +28,7 @@ BLANKS = {
         "broker": "",
     },
     "ordering": {"topic": "topic", "guarantee": "guarantee", "scope": "", "notes": ""},
-    "steps": {"name": "name", "service": "service", "compensation": ""},
+    "steps": {"name": "name", "service": "service", "action": "", "compensation": ""},
     "scenarios": {"title": "title", "expected": "expected result", "kind": "kind"},
     "metrics": {
         "name": "name",

@@ -182,7 +182,7 @@ def _describe_integrations(plan: landscape_imports.Plan) -> list[dict[str, Any]]
 
 
 def _needs_attention(entry: dict[str, Any]) -> bool:
-    return bool(entry.get("differences") or entry.get("joined_rows"))
+    return bool(entry["item"].action == "not_allowed" or entry.get("differences") or entry.get("joined_rows"))
 
 
 def _describe_list(title: str, entries: list[dict[str, Any]]) -> dict[str, Any]:

@@ -34,6 +34,7 @@ _LABELS = {
     "reject_immediately": "HTTP 429 at once",
     "reject_and_contact_support": "HTTP 429, contact support",
     "wait": "Wait for a free slot",
+    "explicit": "Listed delays",
     "best_effort": "Best effort",
     "processed_events": "Table of processed events",
     "back_off_retry_after": "Back off as Retry-After says",

@@ -177,3 +177,9 @@ def test_other_tables_read_letters_in_the_same_way(draft, ann, cells, flags):
     block.save(act="paste:contracts.0.operations.0.parameters", pasted=text).assign("name", "required", headings="1")
     assert [row.required for row in load_revision().record.contracts[0].operations[0].parameters[-2:]] == flags
     assert len(block.outcome["unsaved"]) == flags.count(None)
+
+
+def test_a_steps_action_stands_before_its_compensation(client, ann):
+    store(with_rows("saga.steps", [{"name": "a", "action": "Reserve", "compensation": "Release"}]), ann)
+    saga = parse(client.get(Window(client).url).content).find(id="block-saga")
+    assert saga.table.text.index("Action") < saga.table.text.index("Compensation")

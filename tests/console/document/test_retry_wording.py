@@ -52,3 +52,11 @@ def test_a_strategy_that_contradicts_the_delays_is_handed_back(window):
     window.type(f"{RETRY}.delays_ms", "1 s, 3 s")
     [unsaved] = window.type(f"{RETRY}.strategy", "fixed")["unsaved"]
     assert unsaved["message"] == "doesn't fit the delays 1 s, 3 s. Change or delete the delays first."
+
+
+def test_listed_delays_are_named_in_plain_words(window):
+    window.type(f"{RETRY}.max_retries", "2")
+    window.type(f"{RETRY}.delays_ms", "1s, 7s")
+    window.type(f"{RETRY}.strategy", "explicit")
+    block = read_text(parse(window.client.get(DESIGN).content).find(id=f"block-{RETRY}"))
+    assert "Listed delays" in block

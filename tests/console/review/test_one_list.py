@@ -176,12 +176,21 @@ def test_without_stated_retries_no_worst_case_is_claimed(draft, ann, cora):
     submit(document, ann)
     page = parse(sign_in(cora).get(REVIEW).content)
     assert read_text(page.select_one(".connections")).endswith("No retries are stated.")
-    [line] = page.select("[data-could-add]")
+    [line] = page.select("[data-hints]")
     assert "Overview: Impact if down · " in read_text(line)
-    assert read_text(page).count("Could add") == 1
+    assert read_text(line.summary).startswith("Empty fields and hints") and "Could add" not in read_text(page)
 
 
 def test_the_opening_ignores_the_name_of_a_protocol_that_was_chosen_before():
     contract = {"consumer": "till", "provider": "bank", "protocol": "rest", "protocol_name": "HL7"}
     [connection] = list_connections(DocumentView(documents.parse({"contracts": [contract]})))
     assert connection.sentence == "till calls bank (REST)."
+
+
+@pytest.mark.slow
+def test_the_heading_does_not_repeat_the_verdict_of_the_first_row(approved, ann, cora):
+    document = documents.dump(revisions.start_draft(approved, by=ann).record)
+    document["contracts"][0]["operations"][0]["path"] = "/elsewhere"
+    submit(document, ann)
+    summary = parse(sign_in(cora).get(REVIEW).content).select_one(".review-summary")
+    assert read_text(summary).count("Breaking") == 1

@@ -78,3 +78,9 @@ def test_new_integration_refuses_a_broken_spreadsheet(client, ann):
 
 def test_a_list_of_systems_creates_no_drafts(client, ann):
     assert "Create 2 systems" in client.get(upload(client, ann, "System,Description\nShop,Sells\nBank,Pays\n")).text
+
+
+def test_teams_that_the_person_may_not_create_need_attention(client, ann):
+    preview = client.get(upload(client, ann, "System,Team\nShop,Sales\n"))
+    teams = BeautifulSoup(preview.text, "html.parser").select_one("#teams[open]")
+    assert teams and teams.select("summary .is-attention") and "Skipped" in teams.text
