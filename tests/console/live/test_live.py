@@ -297,7 +297,7 @@ def test_a_release_is_checked_before_it_is_made(approved: Integration, ann: Pers
     draft = revisions.start_draft(approved, by=ann)
     address = reverse("release", args=[SLUG])
     page = sign_in(zoe).get(f"{address}?environment=production&version={draft.version}").content.decode()
-    assert page.count('class="is-bad"') == 1
+    assert page.count('class="mark is-broken"') == 1
     assert "Version 1.1 is not approved." in page
 
 

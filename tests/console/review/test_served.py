@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from registry.models import Environment, Event, Integration, Release, Review, Revision, ScheduledRelease, SignOff
 from registry.services.live import overrides, releases, rollouts, schedules
+from tests.console import marks
 from tests.console.browsing import form, markup, text
 from tests.console.review.releases import BASE, REVIEW, SIGN, SUBMIT, roll_back, start_draft, submit
 from tests.fleet import Fleet
@@ -203,3 +204,11 @@ def test_publishing_releases_the_version_that_the_page_showed(client, changed, a
     sign(submit(start_draft(ann, total_ms=9_500), ann))
     client.post(address, form(page))
     assert read_settings()["revision"] == "1.1"
+
+
+def test_a_failed_check_of_a_release_stands_first(client, changed, zoe):
+    roll_back(zoe)
+    client.force_login(zoe)
+    page = client.get(f"{BASE}/live/release/?environment=production")
+    first, *others = (mark["title"] for mark in marks.select(page, "[aria-labelledby=checks] > .rows .mark"))
+    assert first == "Failed" and "Passed" in others
