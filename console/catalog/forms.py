@@ -1,15 +1,16 @@
 """Forms for systems, teams and environments."""
 
-from typing import Any
+from typing import Any, cast
 
 from django import forms
-from django.db.models import Max
+from django.db.models import Case, Max, When
 
 from console.forms.common import SLUG_HELP, SlugChoiceField
 from registry.design.custom_values import KINDS, Definition
 from registry.models import CustomField, Environment, Membership, Person, System, Team
 
 CUSTOM_PREFIX = "custom_fields."
+BY_NAME = ("first_name", "last_name", "username")
 
 
 class SystemForm(forms.Form):
@@ -96,8 +97,12 @@ class PeopleField(forms.ModelMultipleChoiceField):  # type: ignore[type-arg]  # 
     widget = forms.CheckboxSelectMultiple
 
     def __init__(self, *, help_text: str) -> None:
-        people = Person.objects.filter(is_active=True).order_by("first_name", "last_name", "username")
+        people = Person.objects.filter(is_active=True).order_by(*BY_NAME)
         super().__init__(people, required=False, help_text=help_text)
+
+    def list_first(self, person_ids: list[int]) -> None:
+        assert self.queryset is not None
+        self.queryset = self.queryset.order_by(Case(When(pk__in=person_ids, then=0), default=1), *BY_NAME)
 
     def label_from_instance(self, obj: Any) -> str:
         return f"{obj.name} ({obj.username})"
@@ -121,6 +126,12 @@ class TeamForm(forms.Form):
     leads = PeopleField(help_text="Leads sign for the team.")
     members = PeopleField(help_text="All other people in the team.")
 
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        for name in ("leads", "members"):
+            if person_ids := self.initial.get(name):
+                cast(PeopleField, self.fields[name]).list_first(person_ids)
+
     @staticmethod
     def build_initial(team: Team) -> dict[str, Any]:
         memberships = list(Membership.objects.filter(team=team).order_by("person_id"))
@@ -140,9 +151,7 @@ class EnvironmentForm(forms.Form):
     name = forms.CharField(max_length=200)
     slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     purpose = forms.CharField(required=False, max_length=300)
-    position = forms.IntegerField(
-        min_value=0, max_value=1_000, initial=_find_last_position, help_text="The position in lists."
-    )
+    position = forms.IntegerField(min_value=0, max_value=1_000, initial=_find_last_position, label="Position in lists")
     is_production = forms.BooleanField(
         required=False, label="Production", help_text="Real customers use this environment."
     )

@@ -17,6 +17,8 @@ from registry.models import ApprovalRule, Integration, Role
 from registry.services.review import approvals
 from registry.support.errors import Invalid
 
+TEMPLATE = "console/review/approval_rule.html"
+
 
 def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Create or change a rule. The page that submits a draft links here with a suggestion."""
@@ -39,10 +41,10 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     if rule is None:
         suggestion = {name: request.GET[name] for name in ("name", "systems", *Role.values) if name in request.GET}
         build_form = partial(ApprovalRuleForm, initial=suggestion)
-        return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context, catch=Invalid)
+        return form_pages.handle(request, TEMPLATE, build_form, submit, lambda: context, catch=Invalid)
     return edit_pages.handle(
         request,
-        form_pages.TEMPLATE,
+        TEMPLATE,
         ApprovalRuleForm,
         submit,
         lambda: context,

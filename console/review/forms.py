@@ -12,17 +12,8 @@ from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import FIVE_ROLES, ApprovalRule, Role
 from registry.services.review.approvals import MAX_SIGNATURES
 
-CONDITIONS = (
-    "criticalities",
-    "types",
-    "systems",
-    "teams",
-    "tags",
-    "classifications",
-    "has_external_party",
-    "touches",
-    "within",
-)
+RECORD_CONDITIONS = ("criticalities", "types", "systems", "teams", "tags", "classifications", "has_external_party")
+SECTION_CONDITIONS = ("touches", "within")
 
 
 class SlugListField(forms.CharField):
@@ -89,13 +80,24 @@ class ApprovalRuleForm(forms.Form):
                 max_value=MAX_SIGNATURES,
                 required=role in FIVE_ROLES,
                 initial=int(role in FIVE_ROLES),
-                label=f"Signatures: {role.label.lower()}",
+                label=role.label,
                 help_text="" if role in FIVE_ROLES else "Required even if a rule with a higher weight matches.",
             )
-        self.order_fields(["name", "weight", *CONDITIONS, *Role.values])
+
+    @property
+    def record_conditions(self) -> list[forms.BoundField]:
+        return [self[name] for name in RECORD_CONDITIONS]
+
+    @property
+    def section_conditions(self) -> list[forms.BoundField]:
+        return [self[name] for name in SECTION_CONDITIONS]
+
+    @property
+    def minimums(self) -> list[forms.BoundField]:
+        return [self[role] for role in Role.values]
 
     @staticmethod
     def build_initial(rule: ApprovalRule) -> dict[str, Any]:
-        names = ("name", "weight", *CONDITIONS, "threads_block", "is_active")
+        names = ("name", "weight", *RECORD_CONDITIONS, *SECTION_CONDITIONS, "threads_block", "is_active")
         minimums = {role: rule.minimums.get(role, 0) for role in Role.values}
         return {name: getattr(rule, name) for name in names} | minimums

@@ -15,7 +15,7 @@ from registry.services.catalog import entries as catalogs
 from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
-from tests.console import browsing
+from tests.console import browsing, marks
 from tests.console.browsing import text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -233,3 +233,16 @@ def test_catalog_page_query_counts_are_constant(by_ann: Client, approved: Integr
     for name, slug, max_queries in (("system", "order-service", 21), ("team", "checkout", 15)):
         with QueryLimit(max_queries):
             by_ann.get(reverse(name, args=[slug]))
+
+
+def test_a_teams_form_lists_its_own_people_first(by_ada, catalog, paul):
+    page = by_ada.get(reverse("team-edit", args=[paul.memberships.get().team.slug]))
+    first_lead, *other_names = marks.read(page, "label:has([name=leads])")
+    member_names = marks.read(page, "label:has([name=members])")
+    assert first_lead.endswith("(paul)")
+    assert other_names == sorted(other_names) and member_names == sorted(member_names)
+
+
+def test_an_entry_that_cannot_be_deleted_lists_no_losses(by_ada, catalog, paul):
+    page = by_ada.get(reverse("team-delete", args=[paul.memberships.get().team.slug]))
+    assert marks.read_rows(page, "attention") and not marks.select(page, "#losses")

@@ -9,9 +9,11 @@ from django.test import Client
 from django.utils import timezone
 from model_bakery import baker
 
+from console.review.forms import ApprovalRuleForm
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
 from registry.services.notifications import webhooks
 from tests import background
+from tests.console import marks
 from tests.console.browsing import edit, markup
 
 pytestmark = pytest.mark.quick
@@ -143,6 +145,9 @@ def test_administrator_edits_approval_rules_that_everyone_can_read(
     by_ada.post("/approval-rules/new/", RULE | MINIMUMS)
     rule = ApprovalRule.objects.get()
     assert (rule.within, rule.minimums) == (["monitoring"], {"author": 1, "platform": 1, "approver": 1})
+    page = by_ada.get(f"/approval-rules/{rule.pk}/")
+    assert {field["name"] for field in marks.select(page, "main [name]")} >= set(ApprovalRuleForm().fields)
+    assert marks.select(page, "details[open] [name=within][checked]")
     edit(by_ada, f"/approval-rules/{rule.pk}/", RULE | MINIMUMS | {"approver": "2"})
     client.force_login(cora)
     html = markup(client.get("/approval-rules/"))
