@@ -184,6 +184,7 @@ PAGES = {
     "system": "/systems/order-service/",
     "teams": "/teams/",
     "team": "/teams/checkout/",
+    "event": "/events/example.groenmarkt.payments.payment.status-changed.v1/",
     "environments": "/environments/",
     "environment": "/environments/production/",
     "trail": "/trail/",
