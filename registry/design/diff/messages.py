@@ -107,7 +107,11 @@ def _assess_topic(old: Topic, new: Topic, name: str, topic_path: str) -> Iterato
     for field, what in (("broker", "lives on"), ("producer", "written by")):
         yield from compare_text(name, what, getattr(old, field), getattr(new, field), path=f"{topic_path}.{field}")
     groups = old.consumer_groups, new.consumer_groups
-    yield from compare_lists(name, "now read by", "no longer read by", *groups, path=f"{topic_path}.consumer_groups")
+    path = f"{topic_path}.consumer_groups"
+    yield from compare_lists(name, "now read by", "no longer read by", *groups, path=path)
+    # Kafka's offsets and the processed IDs are both kept by the name of the group.
+    if set(groups[0]) - set(groups[1]) and set(groups[1]) - set(groups[0]):
+        yield Consequence(name, "a group under a new name may process old events again", verdict="worse", path=path)
     yield from compare_text(
         name, "dead letters go to", old.dead_letter, new.dead_letter, path=f"{topic_path}.dead_letter"
     )

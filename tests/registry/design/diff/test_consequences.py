@@ -205,6 +205,12 @@ def test_reverting_a_change_has_the_opposite_verdict(changes: dict[str, Any]) ->
     assert sorted(back) == sorted(opposite[verdict] for verdict in forward)
 
 
+def test_renaming_a_group_is_worse_in_both_directions() -> None:
+    renamed = {"topics.0.consumer_groups": ["shipping"]}
+    for sentences in (describe_changes(renamed), describe_changes({}, renamed)):
+        assert "worse: payments.events: a group under a new name may process old events again" in sentences
+
+
 def test_first_version_lists_its_main_figures() -> None:
     assert describe_consequences(None, documents.parse(SAMPLE)) == [
         "payments-api: worst-case time per call 6.6 s",
