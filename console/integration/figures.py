@@ -10,6 +10,7 @@ from django.utils import timezone
 from console.charts.history_charts import CHARTS, list_expected
 from registry.design.alerts.listing import compute_allowed_share, format_decimal
 from registry.design.record import DesignRecord
+from registry.design.record.derived_values import list_other_queues
 from registry.design.record.durations import format_ms
 from registry.design.record.sla import ServiceLevels
 from registry.models.monitoring import history
@@ -53,11 +54,11 @@ def list_figures(evidence: Evidence, record: DesignRecord, health: Health, queue
     if "lag" in expected:
         figures.append(_count_lag(evidence))
     if "letters" in expected or queues:
-        figures.append(_count_dead_letters(queues))
+        figures.append(_count_dead_letters(queues, record))
     return figures
 
 
-def _count_dead_letters(queues: list[QueueState]) -> Figure:
+def _count_dead_letters(queues: list[QueueState], record: DesignRecord) -> Figure:
     figure = Figure(name="letters", label="Dead letters", doubt=NO_BROKER)
     if not queues:
         return figure
@@ -68,6 +69,7 @@ def _count_dead_letters(queues: list[QueueState]) -> Figure:
     waiting = sum((queue.waiting for queue in queues), Count())
     doubts = [f"{queue.doubt_text}." for queue in queues if queue.doubt]
     doubts += [f"{queue.place}: {queue.label}." for queue in queues if not queue.doubt and not queue.is_fresh]
+    doubts += [f"{name} isn't connected." for name in list_other_queues(record, [queue.place for queue in queues])]
     if doubts and not waiting:
         return replace(figure, doubt=" ".join(doubts))
     return replace(figure, value=str(waiting), unit="waiting", doubt="")

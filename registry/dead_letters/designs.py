@@ -33,16 +33,13 @@ def propose_sources(integration: Integration, environment: Environment) -> list[
     """Suggest a source for each dead letter queue that the approved design names."""
     if integration.in_force is None:
         return []
-    defined = set(
-        DeadLetterSource.objects.filter(integration=integration, broker__environment=environment).values_list(
-            "topic", flat=True
-        )
-    )
+    sources = DeadLetterSource.objects.filter(integration=integration, broker__environment=environment)
+    places = set(sources.values_list("place", flat=True))
     brokers = {broker.slug: broker for broker in Broker.objects.filter(environment=environment, is_active=True)}
     return [
         SourceProposal(topic.name, topic.dead_letter, topic.broker or "", brokers.get(to_broker_slug(topic.broker)))
         for topic in integration.in_force.record.topics
-        if topic.name and topic.dead_letter and topic.name not in defined
+        if topic.name and topic.dead_letter and topic.dead_letter not in places
     ]
 
 

@@ -1,6 +1,7 @@
 """Values that a record may leave out, because they follow from others. They are never stored or hashed."""
 
 import re
+from collections.abc import Collection
 
 from . import DesignRecord
 from .contracts import Contract, Operation
@@ -49,3 +50,8 @@ def derive_key(ordering: Ordering) -> str | None:
 
 def is_global(ordering: Ordering) -> bool:
     return _GLOBAL_SCOPE.fullmatch(ordering.scope or "") is not None
+
+
+def list_other_queues(record: DesignRecord, places: Collection[str]) -> list[str]:
+    """Return the record's dead-letter queues that aren't among these."""
+    return sorted({topic.dead_letter for topic in record.topics if topic.dead_letter} - set(places))

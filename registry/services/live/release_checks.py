@@ -9,6 +9,7 @@ from django.db.models import QuerySet, Sum
 from django.utils import timezone
 
 from registry.design.quantities.plurals import join_words
+from registry.design.record.derived_values import list_other_queues
 from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
     Alert,
@@ -104,7 +105,7 @@ def check_plan(plan: Plan, *, is_strict: bool = False, requires_results: bool = 
         *_check_observed_errors(health, revision, environment),
         _check_alerts(integration, environment),
         _check_synthetic_checks(integration, environment, requires_results=requires_results),
-        _check_dead_letters(integration, environment),
+        _check_dead_letters(integration, environment, plan.before.revision),
         _check_override(plan, is_strict=is_strict),
         *([_check_rollbacks(plan), _check_contracts(plan)] if is_strict else []),
     ]
@@ -318,7 +319,7 @@ def _check_synthetic_checks(integration: Integration, environment: Environment, 
     return Check("synthetic_checks", "passed", f"All synthetic checks in {environment.name} pass.")
 
 
-def _check_dead_letters(integration: Integration, environment: Environment) -> Check:
+def _check_dead_letters(integration: Integration, environment: Environment, served: Revision | None) -> Check:
     """Check that no messages failed in this clock hour or the previous one, because they are counted by the hour."""
     sources = _select_sources(integration).filter(broker__environment=environment)
     if not sources.exists():
@@ -332,7 +333,10 @@ def _check_dead_letters(integration: Integration, environment: Environment) -> C
         return Check("dead_letters", "failed", text, "Fix the cause first.")
     if doubt := _explain_uncollected(sources):
         return Check("dead_letters", "not_checked", doubt)
-    return Check("dead_letters", "passed", f"No messages failed in {environment.name} since {since:%H:%M} UTC.")
+    text = f"No messages failed in {environment.name} since {since:%H:%M} UTC."
+    if served and (unread := list_other_queues(served.record, [source.place for source in sources])):
+        text += f" That leaves out {join_words(unread)}, which no source reads."
+    return Check("dead_letters", "passed", text)
 
 
 def _check_override(plan: Plan, *, is_strict: bool) -> Check:

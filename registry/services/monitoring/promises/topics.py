@@ -124,9 +124,9 @@ def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
 
 
 def _is_source_of(source: DeadLetterSource, topic: Topic, evidence: Evidence) -> bool:
-    if source.integration_id == evidence.release.integration_id:
-        return source.topic == topic.name or source.place == topic.dead_letter
-    return (source.broker.slug, source.place) == (topic.broker, topic.dead_letter)
+    """The topic's source may still read the queue of an older version, so only the queue's name counts."""
+    is_own = source.integration_id == evidence.release.integration_id
+    return source.place == topic.dead_letter and (is_own or source.broker.slug == topic.broker)
 
 
 def _describe_missing_broker(promise: partial[Promise], topic: Topic) -> Promise:
