@@ -11,6 +11,12 @@ const { buildDeadLetter, buildMessage } = require("./kafka-records.js");
 const { waitAtMost } = require("./timing.js");
 
 const CONFIRMATION_MS = 30_000;
+const PRODUCER_DEFAULTS = {
+  idempotent: true,
+  acks: -1,
+  retries: 3, // without a number, an idempotent producer would never tell why it fails
+  compression: "gzip", // the original may only have fitted compressed
+};
 
 /** Settles a group's records. What it holds outlasts rebalances and connections. */
 class KafkaReader {
@@ -71,8 +77,7 @@ class KafkaReader {
   /** @param {ReturnType<typeof buildDeadLetter>} deadLetter @param {AbortSignal} signal */
   async #publish(deadLetter, signal) {
     if (this.#loop.hasLostMessages(signal)) throw signal.reason;
-    // Without a number of retries, an idempotent producer would never tell why it fails.
-    this.#producer ??= new this.#kafka.Producer({ idempotent: true, acks: -1, retries: 3, ...this.#options });
+    this.#producer ??= new this.#kafka.Producer({ ...PRODUCER_DEFAULTS, ...this.#options });
     try {
       const confirmation = await waitAtMost(this.#producer.send({ messages: [deadLetter] }), CONFIRMATION_MS);
       if (!confirmation) throw new Error(`Kafka hasn't confirmed the dead letter in ${deadLetter.topic}`);

@@ -129,6 +129,11 @@ class PartitionedTopic:
         self.producer.flush(60)
         assert errors == [None] * len(bodies)
 
+    def publish_compressed(self, body):
+        producer = confluent_kafka.Producer(self.settings | {"compression.type": "gzip", "message.max.bytes": 10**7})
+        producer.produce(self.topic, body)
+        assert producer.flush(60) == 0
+
     def read_dead_records(self):
         settings = self.settings | {"group.id": "operator", "enable.partition.eof": True, "fetch.wait.max.ms": 10}
         records = []

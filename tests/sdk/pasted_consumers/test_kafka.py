@@ -57,6 +57,14 @@ def test_a_dead_letter_keeps_its_bytes_and_names_its_partition(billing, broker, 
         assert dict(record.headers())["x-registry-offset"] == str(offset).encode()
 
 
+def test_a_message_that_only_fits_compressed_becomes_a_dead_letter(billing, broker, registry):
+    body = b"<line/>" * 300_000
+    sign_delays(registry, broker)
+    broker.publish_compressed(body)
+    billing.paste()
+    wait_for(lambda: [record.value() == body for record in broker.read_dead_records()], [True])
+
+
 def test_an_event_without_an_id_is_known_by_its_position_also_after_a_redrive(billing, mailer, broker, registry):
     sign_delays(registry, broker)
     broker.publish(*(json.dumps({"name": name}) for name in ("paid", "paid", "bad")))

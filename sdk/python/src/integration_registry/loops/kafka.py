@@ -19,8 +19,8 @@ from .kafka_records import build_message, describe_position, list_dead_letter_he
 from .running import PAUSE_S, POLL_S, Loop, log
 
 CONSUMER_DEFAULTS = {"auto.offset.reset": "earliest", "isolation.level": "read_committed"}
-PRODUCER_DEFAULTS = {"message.timeout.ms": 30_000, "message.max.bytes": 1_000_000_000}
-"""The broker decides what is too large: a dead letter is larger than its original."""
+PRODUCER_DEFAULTS = {"message.timeout.ms": 30_000, "message.max.bytes": 1_000_000_000, "compression.type": "gzip"}
+"""The broker decides what is too large. A dead letter is larger than its original, which may have been compressed."""
 OFFSET_SETTINGS = {"enable.auto.commit": True, "enable.auto.offset.store": False}
 """The client commits in the background, but only the offsets that this loop has stored."""
 CONFIRM_SETTINGS = {"acks": "all"}

@@ -43,6 +43,7 @@ final class KafkaSettings {
     }
     settings.putIfAbsent("max.block.ms", ConsumerLoop.ERROR_DELAY.toMillis()); // the wait for a missing topic
     settings.putIfAbsent("max.request.size", Integer.MAX_VALUE); // the topic decides what is too large
+    settings.putIfAbsent("compression.type", "gzip"); // the original may only have fitted compressed
     settings.remove("transactional.id"); // it would fence the service's own producer
     settings.put("key.serializer", ByteArraySerializer.class);
     settings.put("value.serializer", ByteArraySerializer.class);
