@@ -204,7 +204,8 @@ def open_breaker(request: PageRequest, slug: str) -> HttpResponse:
         if len(contracts) > 1:
             sentences.append(f"{name}:")
         is_open = name in breakers and all(breaker.is_open for breaker in breakers[name])
-        sentences.append(effects.describe_opening(minutes_by_contract.get(name, []), is_open_everywhere=is_open))
+        minutes = minutes_by_contract.get(name, [])
+        sentences.append(effects.describe_opening(before, minutes, is_open_everywhere=is_open))
     words = Words("Open the breaker", " ".join(sentences), "The breaker is forced open")
     return _handle_emergency(request, integration, before, words, lambda *_: {"circuit_breaker": {"forced": "open"}})
 

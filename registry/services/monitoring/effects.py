@@ -20,15 +20,17 @@ ACTIONS = (Release.Kind.OVERRIDDEN, Release.Kind.OVERRIDE_ENDED, Release.Kind.RO
 COMPARED_FOR = timedelta(hours=1)
 
 
-def describe_opening(minutes: Sequence[Minute], *, is_open_everywhere: bool) -> str:
+def describe_opening(release: Release, minutes: Sequence[Minute], *, is_open_everywhere: bool) -> str:
     """Say what forcing the breaker open will do to the calls.
 
     If it is open everywhere, the last minute's counts are left out: they may have successes from before it opened.
+    So are counts that began before the release, which may have mended the calls.
     """
     effect = "All calls will fail at once, even when the provider works."
     if is_open_everywhere:
         return f"{effect} Every instance last reported its breaker as open already."
-    if newest := _find_newest(minutes):
+    newest = _find_newest(minutes)
+    if newest and newest.starts_s >= release.released_at.timestamp():
         if newest.refused:
             return (
                 f"{effect} Of {_describe_calls(newest)}, {newest.failed:,} failed and {newest.refused:,} were refused."

@@ -436,6 +436,9 @@ def _add_earlier_releases(callers: list[Caller], history: dict[tuple[int, int], 
     for caller in callers:
         if caller.release and caller.reading.source == SDK and caller.reading.cause == "cut_off":
             keys = _find_used_releases(caller, history[caller.integration.pk, caller.environment.pk])
+            # A report can have calls from before and after a change. If some succeed, the change may have helped.
+            if len(keys) > 1 and caller.latest.failed.total() < caller.latest.calls.total():
+                keys.discard(caller.release.pk)
             if keys != {caller.release.pk}:
                 changed.append((caller, keys))
     releases = Release.objects.in_bulk(set().union(*(keys for _, keys in changed)))

@@ -12,7 +12,7 @@ from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters
 from registry.services.monitoring import paging, sampling
 from tests import landscape
-from tests.console.browsing import sign_in, text
+from tests.console.browsing import form, sign_in, text
 from tests.console.marks import read, read_figures, select
 from tests.reporting import SLUG, send_report
 from tests.telemetry import Calls, list_entries, observe
@@ -66,6 +66,16 @@ def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes,
         assert "37 of the latest 120 calls failed" in text(browser.get(url))
     assert f"Of {calls}, {83 * reports} had no error." in text(browser.get(f"{LIVE}open-breaker/"))
     assert (list_actions(oncall), list_actions(mallory)) == (["Stop retries", "Open the breaker"], [])
+
+
+def test_calls_from_before_an_override_say_nothing_about_the_next_one(service, oncall):
+    service.run(2, bad=90)
+    browser = sign_in(oncall)
+    assert "0 had no error" in text(browser.get(f"{LIVE}open-breaker/"))
+    fields = form(browser.get(f"{LIVE}stop-retries/"), "") | {"reason": "The provider is overloaded"}
+    assert browser.post(f"{LIVE}stop-retries/", fields).status_code == 302
+    page = text(browser.get(f"{LIVE}open-breaker/"))
+    assert "All calls will fail at once" in page and "had no error" not in page
 
 
 def test_successes_are_those_of_the_newest_reports(service, oncall):

@@ -102,6 +102,16 @@ def test_one_form_ends_the_outage_of_a_slow_provider(fleet):
     assert "The latest calls are better." in fleet.run(3, answer_ms=2_500)
 
 
+def test_a_report_from_before_and_after_a_change_does_not_blame_the_new_timeout(fleet):
+    fleet.run(3, answer_ms=2_500)
+    fleet.act("Wait longer", seconds="4")
+    for totals in fleet.totals.values():
+        totals.update(calls=10, failures=10, timeouts=10)
+    fleet.judge = lambda: text(fleet.browser.get("/problems/"))
+    for _ in range(2):
+        assert re.findall(r"the \w+ timeout of (\d+) s", fleet.run(1, answer_ms=2_500)) == ["2"]
+
+
 def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
     fleet.run(2, answer_ms=9_000)
     first_release = get_release()
