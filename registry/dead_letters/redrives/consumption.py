@@ -11,7 +11,7 @@ from registry.brokers import BrokerError, NoSuchQueue
 from registry.brokers.receipts import Evidence, Receipt, SentMessage
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.connecting.own_places import QueueFinder
-from registry.dead_letters.redrives import results
+from registry.dead_letters.redrives import postponing, results
 from registry.dead_letters.redrives.receipts import ReceiptRequest
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
@@ -50,6 +50,8 @@ def record_reading(job: RedriveJob) -> datetime | None:
         for key, receipt in _fetch_receipts(job, topic, sent_by_failure).items():
             items_by_receipt.setdefault(receipt, []).append(key)
     for receipt, keys in items_by_receipt.items():
+        if receipt.evidence in (Evidence.TAKEN, Evidence.SEEMS_TAKEN) and postponing.may_hold_messages(job.source):
+            receipt = Receipt(Evidence.WAITING, postponing.NOTE)
         results.record_receipt(job, receipt, keys)
     return unread_items.order_by("settled_at").values_list("settled_at", flat=True).first()
 

@@ -10,6 +10,7 @@ from django.utils import timezone
 from registry.brokers import BROKERS
 from registry.brokers.receipts import Evidence, Receipt
 from registry.dead_letters import ledger
+from registry.dead_letters.redrives import postponing
 from registry.design.record.base import spell_duration
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 from registry.models.dead_letters.letters import GENERATED_ID
@@ -162,12 +163,15 @@ def decide_results(*, at: datetime | None = None) -> int:
     now = at or timezone.now()
     count = 0
     published_items = select_awaited().filter(letter__state=State.PUBLISHED)
-    for job in RedriveJob.objects.filter(pk__in=published_items.values("job")).select_related("source"):
+    for job in RedriveJob.objects.filter(pk__in=published_items.values("job")).select_related("source__broker"):
         source = job.source
         returns_within = timedelta(seconds=job.returns_within_seconds)
         if source.unrecognized_at:
             doubt_unrecognizable(job)
         items = published_items.filter(job=job)
+        if postponing.may_hold_messages(source):
+            # The consumer's report can come after the broker's answer.
+            items.filter(IS_TAKEN).update(read_at=None, broker_note=postponing.NOTE)
         doubtful_items = items.exclude(doubt="").filter(settled_at__lte=now - min(returns_within, REPORT_DELAY))
         for doubt in set(doubtful_items.values_list("doubt", flat=True)):
             ledger.mark_result_unknown(_list_letters(doubtful_items.filter(doubt=doubt)), reason=doubt)

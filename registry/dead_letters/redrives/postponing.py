@@ -1,0 +1,23 @@
+"""Whether a consumer may still hold a message that RabbitMQ counts as finished.
+
+An SDK that can't reach its database moves each message to a wait queue, again and again, and says so in its reports.
+"""
+
+from datetime import timedelta
+
+from django.utils import timezone
+
+from registry.models import Broker, DeadLetterSource
+from registry.models.live.instances import REPORT_EVERY_SECONDS
+from registry.models.monitoring.messages import load_running_consumers
+
+NOTE = "A consumer reports that it puts messages off, so this one may be in a wait queue."
+RECENT = timedelta(seconds=2 * REPORT_EVERY_SECONDS)
+
+
+def may_hold_messages(source: DeadLetterSource) -> bool:
+    if source.integration_id is None or source.broker.kind != Broker.Kind.RABBITMQ:
+        return False
+    now = timezone.now()
+    consumers = load_running_consumers([source.integration_id], source.broker.environment, now)[source.integration_id]
+    return any(own.stuck_seconds or own.postponed_at > now - RECENT for own in consumers.postponements)
