@@ -22,6 +22,7 @@ from registry.telemetry.current import FEW_CALLS, SDK, UNCOUNTED_ANSWERS, Doubt,
 NOT_KNOWN = "Not known"
 NO_REPORTS = "Nothing reports calls now."
 NO_BROKER = "They are only counted if the broker is connected and reports them."
+FRESH_LAG = timedelta(minutes=2)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -180,7 +181,10 @@ def _compute_budget(evidence: Evidence, reading: Reading | None, sla: ServiceLev
 
 def _count_lag(evidence: Evidence) -> Figure:
     figure = Figure(name="lag", label="Not yet consumed")
-    lag = history.load_latest_lag(evidence.release.integration_id, evidence.environment.pk)
-    if lag is None:
+    point = history.load_latest_lag(evidence.release.integration_id, evidence.environment.pk)
+    if point is None:
         return replace(figure, doubt=NO_BROKER)
+    lag, age = point.consumer_lag, timezone.now() - point.starts_at
+    if age > FRESH_LAG:
+        figure = replace(figure, detail=f"{age // timedelta(minutes=1)} minutes ago")
     return replace(figure, value=f"{lag:,}", unit="message" if lag == 1 else "messages")

@@ -287,11 +287,11 @@ def _fill_gaps(
             values_by_time[start] |= Calls(SDK, 60, reading.calls, reading.failed, []).traffic
 
 
-def load_latest_lag(integration_id: int, environment_id: int) -> int | None:
-    """Return the messages that wait for the consumers, if they were counted in the last minutes."""
+def load_latest_lag(integration_id: int, environment_id: int) -> HealthPoint | None:
+    """Return the last count of the messages that wait for the consumers, if it is from the last minutes."""
     points = HealthPoint.objects.filter(integration=integration_id, environment=environment_id, step_seconds=60)
     recent = points.filter(starts_at__gt=timezone.now() - LAG_LASTS, consumer_lag__isnull=False)
-    return recent.order_by("-starts_at").values_list("consumer_lag", flat=True).first()
+    return recent.order_by("-starts_at").only("starts_at", "consumer_lag").first()
 
 
 def _select_points(integration_id: int, step_seconds: int) -> QuerySet[HealthPoint]:

@@ -26,7 +26,9 @@ def name_change(release: Release) -> str:
 
 
 def describe_change(release: Release) -> str:
-    return f"{release.get_kind_display().lower()} at {release.released_at:%H:%M} UTC"
+    """It follows the version's name, which after a rollback is the one that returned."""
+    event = "returned by a rollback" if release.kind == Release.Kind.ROLLED_BACK else release.get_kind_display().lower()
+    return f"{event} at {release.released_at:%H:%M} UTC"
 
 
 def name_contact(outage: Outage) -> str:

@@ -18,6 +18,7 @@ from tests import landscape
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_figures, select
 from tests.queries import QueryLimit
+from tests.registry.dead_letters.redrives.redriving import build_document
 from tests.reporting import report_minutes
 from tests.telemetry import Calls, observe
 
@@ -53,6 +54,18 @@ def report(approved):
 
 def load_charts(person, integration, **params):
     return sign_in(person).get(reverse("chart-data", args=[integration.slug]), {"format": "json", **params}).json()
+
+
+@pytest.mark.parametrize("design_document", [build_document("orders")])
+@pytest.mark.parametrize(("minutes", "detail"), [(1, ""), (4, "4 minutes ago")])
+def test_an_older_count_of_waiting_messages_has_its_age(approved, ann, minutes, detail):
+    production = Environment.objects.get(slug="production")
+    at = timezone.now() - timedelta(minutes=minutes)
+    HealthPoint.objects.create(
+        integration=approved, environment=production, step_seconds=60, starts_at=at, sampled_at=at, consumer_lag=7
+    )
+    figures = sign_in(ann).get(f"/integrations/{approved.slug}/").context["list_figures"]()
+    assert [(figure.value, figure.detail) for figure in figures if figure.name == "lag"] == [("7", detail)]
 
 
 @pytest.mark.slow

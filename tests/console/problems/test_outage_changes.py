@@ -72,7 +72,8 @@ def test_an_outage_names_each_release_since_the_last_one_before_it(story, approv
     response = sign_in(zoe).get("/problems/")
 
     for release in history:
-        named = f"{release.revision.version} {release.get_kind_display().lower()} at {release.released_at:%H:%M}"
+        kind = release.get_kind_display().lower().replace("rolled back", "returned by a rollback")
+        named = f"{release.revision.version} {kind} at {release.released_at:%H:%M}"
         assert named in text(response)
     is_new_version_live = history[-1].revision != first.revision
     assert ("Roll back to 1.0" in text(response)) == is_new_version_live
