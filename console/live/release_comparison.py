@@ -1,5 +1,6 @@
 """Compares releases: the settings of each as a record, and the differences between two of them."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from console.comparisons.comparison import Comparison
@@ -76,8 +77,11 @@ def build_sides(
     old: Release | None, new: Release
 ) -> tuple[DesignRecord | None, DesignRecord, tuple[ForcedBreaker, ...]]:
     """Return the settings of two releases as records, and the breakers that they force differently."""
-    before, forced_before = build_served_record(old) if old else (None, {})
-    after, forced_after = build_served_record(new)
+    environment = new.environment.slug
+    old_record, new_record = apply_override(old) if old else None, apply_override(new)
+    before = extract_served_part(old_record, environment, compared_with=new_record) if old_record else None
+    after = extract_served_part(new_record, environment, compared_with=old_record)
+    forced_before, forced_after = _list_forced(old) if old else {}, _list_forced(new)
     names = sorted({*forced_before, *forced_after})
     forced = (ForcedBreaker(name, forced_before.get(name, ""), forced_after.get(name, "")) for name in names)
     return before, after, tuple(breaker for breaker in forced if breaker.before != breaker.after)
@@ -90,12 +94,7 @@ def apply_override(release: Release) -> DesignRecord:
     return release.revision.record
 
 
-def build_served_record(release: Release) -> tuple[DesignRecord, dict[str, str]]:
-    """Return the part of the record that a release serves, including its override, and the forced state of circuit
-    breakers.
-    """
-    record, forced = release.revision.record, {}
-    if release.patch:
-        overlay = apply_patch(record, release.environment.slug, release.patch)
-        record, forced = overlay.record, overlay.forced
-    return extract_served_part(record, release.environment.slug), forced
+def _list_forced(release: Release) -> Mapping[str, str]:
+    if not release.patch:
+        return {}
+    return apply_patch(release.revision.record, release.environment.slug, release.patch).forced

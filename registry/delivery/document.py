@@ -1,8 +1,9 @@
 """Compiles the live settings of a design record, one plain document per environment. Pure functions."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
+from registry.design.diff.matching import match
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Definition, Operation
 from registry.design.record.derived_values import list_effective_topics, list_named_operations
@@ -59,19 +60,20 @@ def compile_settings(
     return settings
 
 
-def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
+def extract_served_part(
+    record: DesignRecord, environment: str, *, compared_with: DesignRecord | None = None
+) -> DesignRecord:
     """Return only the parts of a record that its settings in an environment are compiled from. Releases differ only if
     these do, or the list `streams`, which would need the whole definition.
+
+    What the settings of `compared_with` need stays too. An operation that only loses its own settings would otherwise
+    look removed.
     """
+    others = compared_with.contracts if compared_with else ()
+    counterparts = {index: others[origin] for index, origin in match(others, record.contracts).items()}
     contracts = (
-        Contract(
-            **{name: getattr(contract, name) for name in _SERVED},
-            base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
-            operations=_extract_served_operations(contract, environment),
-            definition=_extract_definition(contract),
-            policy=contract.policy.for_environment(environment),
-        )
-        for contract in record.contracts
+        _extract_contract(contract, counterparts.get(index, Contract()), environment)
+        for index, contract in enumerate(record.contracts)
         if contract.name
     )
     tracing = record.monitoring.tracing
@@ -85,27 +87,52 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
     )
 
 
-def _extract_definition(contract: Contract) -> Definition:
-    if list_graphql_policies(contract):
-        return Definition(graphql=contract.definition.graphql)
-    return _extract_connection(contract)
+def _extract_contract(contract: Contract, other: Contract, environment: str) -> Contract:
+    definition = _extract_connection(contract)
+    if contract.protocol == "graphql" and (list_graphql_policies(contract) or list_graphql_policies(other)):
+        definition = Definition(graphql=contract.definition.graphql)
+    return Contract(
+        **{name: getattr(contract, name) for name in _SERVED},
+        base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
+        operations=_extract_operations(contract, other, environment),
+        definition=definition,
+        policy=contract.policy.for_environment(environment),
+    )
 
 
-def _extract_served_operations(contract: Contract, environment: str) -> tuple[Operation, ...]:
-    if contract.reads_graphql:
-        return tuple(
-            Operation(name=operation.name, operation_id=operation.operation_id, graphql_type=operation.graphql_type)
-            for operation, _ in list_graphql_policies(contract)
-        )
+def _extract_operations(contract: Contract, other: Contract, environment: str) -> tuple[Operation, ...]:
+    operations, others = list_named_operations(contract), list_named_operations(other)
+    pairs = [(operations[index].name, others[origin].name) for index, origin in match(others, operations).items()]
+    names, other_names = _find_served_names(contract, environment), _find_served_names(other, environment)
+    names |= {name for name, other_name in pairs if other_name in other_names}
+    other_names |= {other_name for name, other_name in pairs if name in names}
+    if _changes_reads_only(contract, names) or _changes_reads_only(other, other_names):
+        names.add(_find_deciding_name(operations))
+        other_deciding_name = _find_deciding_name(others)
+        names |= {name for name, other_name in pairs if other_name == other_deciding_name}
+    fields = ("name", "operation_id", "graphql_type") if contract.protocol == "graphql" else ("name",)
+    return tuple(
+        Operation(**{field: getattr(operation, field) for field in (*fields, "method", "path")})
+        for operation in operations
+        if operation.name in names
+    )
+
+
+def _find_served_names(contract: Contract, environment: str) -> set[str | None]:
     routes = list_routes(contract, environment)
-    names = {operation.name for operation, _ in routes}
-    names |= {operation.name for operation in list_other_operations(contract, environment, routes)}
-    operations = list_named_operations(contract)
-    served = [operation for operation in operations if operation.name in names]
-    if lists_only_reads(contract) != lists_only_reads(contract.model_copy(update={"operations": tuple(served)})):
-        # One more operation decides `reads_only`: the first write, or else the first read.
-        served.append(min(operations, key=lambda operation: operation.method in READS))
-    return tuple(Operation(name=operation.name, method=operation.method, path=operation.path) for operation in served)
+    names = {operation.name for operation, _ in (*routes, *list_graphql_policies(contract))}
+    return names | {operation.name for operation in list_other_operations(contract, environment, routes)}
+
+
+def _changes_reads_only(contract: Contract, names: set[str | None]) -> bool:
+    """Whether `reads_only` would differ if the contract had only these operations."""
+    kept = tuple(operation for operation in list_named_operations(contract) if operation.name in names)
+    return lists_only_reads(contract) != lists_only_reads(contract.model_copy(update={"operations": kept}))
+
+
+def _find_deciding_name(operations: Sequence[Operation]) -> str | None:
+    """One operation decides `reads_only`: the first write, or else the first read."""
+    return min(operations, key=lambda operation: operation.method in READS).name if operations else None
 
 
 def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
