@@ -12,6 +12,7 @@ from registry.formats.importers.documents.template import find_table_for_list
 from registry.formats.importers.documents.upright_tables import LISTS_OF_FIELDS
 from registry.formats.pasted import UnreadableText
 from registry.formats.pasted.cells import Row, count_filled
+from registry.formats.pasted.flags import recognize_optional
 from registry.formats.pasted.layout_headings import LAYOUT, POSITIONS
 from registry.formats.pasted.tables import Target
 
@@ -27,7 +28,8 @@ def describe_target(items: Node) -> Target:
 
 
 def _recognize(spec: Spec, headings: Row, rows_below: Sequence[Row]) -> list[str]:
-    return [column.role for column in parse_header(spec, headings).columns]
+    roles = [column.role for column in parse_header(spec, headings).columns]
+    return recognize_optional(headings, roles) if "required" in spec.inner.model_fields else roles
 
 
 def _recognize_without_positions(headings: Row, rows_below: Sequence[Row]) -> list[str]:

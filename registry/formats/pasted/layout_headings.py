@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from itertools import zip_longest
 
 from .cells import Row
+from .flags import recognize_optional
 from .tables import SKIP, Target
 
 LABELS = {
@@ -59,6 +60,7 @@ def recognize(headings: Row, rows_below: Sequence[Row]) -> list[str]:
         excluded_role = "name" if _holds_numbers(index, rows_below) else SKIP
         fitting_roles = [role for role, words in HEADINGS.items() if word in words.split() and role != excluded_role]
         roles.append(fitting_roles[-1] if fitting_roles else "")
+    roles = recognize_optional(headings, roles)
     if roles.count(SKIP) > 1:
         roles = ["" if role == SKIP else role for role in roles]
     if "name" not in roles and "description" in roles and all(roles) and POSITIONS.intersection(roles):

@@ -159,6 +159,15 @@ def test_csv_columns_are_read_like_other_layouts(client, ann):
         ("Pflicht", ["x", "no"], [True, False]),
         ("Required", "OO", [False, False]),
         ("Usage", "RO", [True, False]),
+        ("Nullable", "NY", [True, False]),
+        ("IS_NULLABLE", ["NO", "YES"], [True, False]),
+        ("Allow nulls", "01", [True, False]),
+        ("Optional (Y/N)", "NN", [True, True]),
+        ("Optional?", ["x", "mandatory"], [False, True]),
+        ("Optional", "MO", [True, False]),
+        ("Not null", "YN", [True, False]),
+        ("Required (N = optional)", "YN", [True, False]),
+        ("Mandatory/Optional", "MO", [True, False]),
     ],
 )
 def test_a_letter_is_only_a_flag_where_its_column_proves_it(client, positions, heading, cells, flags):
@@ -177,6 +186,26 @@ def test_other_tables_read_letters_in_the_same_way(draft, ann, cells, flags):
     block.save(act="paste:contracts.0.operations.0.parameters", pasted=text).assign("name", "required", headings="1")
     assert [row.required for row in load_revision().record.contracts[0].operations[0].parameters[-2:]] == flags
     assert len(block.outcome["unsaved"]) == flags.count(None)
+
+
+def test_a_nullable_column_needs_no_question(client):
+    paste(client, COLUMNS, "Field\tType\tNullable\npolicy\ttext\tN\ntax\tdecimal\tY")
+    assert [row["required"] for row in load_columns()] == [True, False]
+
+
+@pytest.mark.parametrize("heading", ["Required/Optional", "Optionality", "Usage (Y = optional)"])
+def test_yes_is_refused_under_a_heading_that_may_mean_either(draft, ann, heading):
+    block = OpenBlock(ann, "contracts[payments-api].operations[create-payment]")
+    before = load_revision().document
+    block.save(act="paste:contracts.0.operations.0.parameters", pasted=f"Name\t{heading}\na\tYes\nb\tNo")
+    assert "may mean required or optional" in block.assign("name", "required", headings="1").text
+    assert load_revision().document == before
+
+
+def test_other_tables_read_an_optional_column_in_the_same_way(draft, ann):
+    block = OpenBlock(ann, "contracts[payments-api].operations[create-payment]")
+    block.save(act="paste:contracts.0.operations.0.parameters", pasted="Name\tOptional\na\tNo\nb\tYes")
+    assert [row.required for row in load_revision().record.contracts[0].operations[0].parameters[-2:]] == [True, False]
 
 
 def test_a_steps_action_stands_before_its_compensation(client, ann):
