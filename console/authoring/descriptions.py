@@ -15,9 +15,10 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.design.diff import compare
 from registry.design.diff.consequence import format_names
+from registry.design.record import documents
 from registry.formats import importers
 from registry.models import Description, Revision, paginate
-from registry.services.authoring import consumers, descriptions, readiness
+from registry.services.authoring import consumers, descriptions, readiness, verdicts
 from registry.services.validation import truncate
 from registry.support.errors import Conflict
 
@@ -27,15 +28,26 @@ PAGE_SIZE = 30
 
 def build_list_context(revision: Revision) -> dict[str, Any]:
     """Return the descriptions and sources, and what is needed to submit a draft that they changed."""
-    saved_descriptions = list(Description.objects.for_revision(revision).select_related("saved_by"))
+    saved_descriptions = list(
+        Description.objects.for_revision(revision).defer(None).defer("content", "comparison").select_related("saved_by")
+    )
     context: dict[str, Any] = {
-        "descriptions": [(description, importers.get_label(description.format)) for description in saved_descriptions],
+        "descriptions": [
+            (description, importers.get_label(description.format), _list_notes(description, revision))
+            for description in saved_descriptions
+        ],
         "sources": revision.integration.followed_sources.select_related("followed_by"),
     }
     changed = [description for description in saved_descriptions if description.revision_id == revision.pk]
     if changed and revision.based_on_id and revision.approved_at is None:
         context |= _build_change_context(revision, changed)
     return context
+
+
+def _list_notes(description: Description, revision: Revision) -> list[str]:
+    """Schemas are compared now, because people can edit them after the import."""
+    differing = verdicts.list_changed_schemas(documents.parse_stored(description.document), revision.record)
+    return [*(f"{verdicts.describe_difference(pointer)}." for pointer in differing), *description.notes]
 
 
 def build_list_url(slug: str) -> str:

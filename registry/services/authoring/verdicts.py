@@ -11,6 +11,7 @@ from registry.design.definitions.graphql_operations import complete_operation
 from registry.design.diff import Verdict
 from registry.design.diff.breaking import apply_modes, format_operation
 from registry.design.record import DesignRecord, documents
+from registry.design.record.field_names import spell_path
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import updates
@@ -18,7 +19,15 @@ from registry.formats.importers.descriptions.graphql import list_ticks
 from registry.models import Compatibility, Description, Organisation, Review, Revision, Version, to_version
 from registry.services.authoring import comparisons
 
-__all__ = ["Verdict", "apply_own_rules", "judge", "judge_draft", "judge_import"]
+__all__ = [
+    "Verdict",
+    "apply_own_rules",
+    "describe_difference",
+    "judge",
+    "judge_draft",
+    "judge_import",
+    "list_changed_schemas",
+]
 
 _DescriptionChange = tuple[str, Description | None, Description | None]
 """The name, and the old and the new description."""
@@ -141,8 +150,8 @@ def _judge(
             own_effects += used
             unused_effects += others
             if comparison.is_complete:
-                expected, overwritten = _apply_description(expected, previous, current)
-                own_effects += overwritten
+                expected, edited_schemas = _apply_description(expected, previous, current)
+                own_effects += _judge_edited_schemas(name, edited_schemas, before, expected, after)
     edits = None if expected is before else _list_edits(before, expected, after)
     verdict = diff.judge_records(expected, after, changes=edits, compares_base_urls=compares_base_urls)
     verdict.effects = merge([*own_effects, *verdict.effects])
@@ -219,19 +228,43 @@ def _put_used_first(effects: list[Effect], used_keys: set[str]) -> list[Effect]:
     return sorted(effects, key=lambda effect: effect.reaches in unused)
 
 
-def _apply_description(record: DesignRecord, old: Description, new: Description) -> tuple[DesignRecord, list[Effect]]:
-    """Return the record as the new description alone would leave it, and the edited schemas that it replaces."""
+def _apply_description(record: DesignRecord, old: Description, new: Description) -> tuple[DesignRecord, list[str]]:
+    """Return the record as the new description alone would leave it, and the edited schemas that it would replace."""
     update = updates.apply_update(documents.dump(record), old.document, new.document)
-    reason = "The edit is in neither API description"
-    overwritten = [
-        Effect("not_compared", new.name, f"an edit of {pointer} was replaced", reason)
-        for pointer in update.overwritten
-        if pointer.endswith(_SCHEMA_FIELDS)
-    ]
+    edited_schemas = [pointer for pointer in update.overwritten if pointer.endswith(_SCHEMA_FIELDS)]
     try:
-        return documents.parse_stored(update.document), overwritten
+        return documents.parse_stored(update.document), edited_schemas
     except InvalidRecord:
         return record, []
+
+
+def _judge_edited_schemas(
+    name: str, pointers: list[str], before: DesignRecord, expected: DesignRecord, after: DesignRecord
+) -> list[Effect]:
+    """An update replaces these edits, but the author of an import may keep them, or merge them by hand."""
+    if not pointers:
+        return []
+    changed = list_changed_schemas(before, after)
+    differing = list_changed_schemas(expected, after)
+    effects = []
+    for pointer in pointers:
+        is_replaced = pointer in changed and pointer not in differing
+        what = f"an edit of {pointer} was replaced" if is_replaced else describe_difference(pointer)
+        effects.append(Effect("not_compared", name, what, "The edit is in neither API description"))
+    return effects
+
+
+def list_changed_schemas(old: DesignRecord, new: DesignRecord) -> list[str]:
+    """Return the pointers of the schemas that differ in more than their layout, with the names of `old`."""
+    return [
+        change.was or change.path
+        for change in diff.compare(old, new)
+        if change.path.endswith(_SCHEMA_FIELDS) and change.kind != "reformatted"
+    ]
+
+
+def describe_difference(pointer: str) -> str:
+    return f"{spell_path(pointer)} differs from the API description"
 
 
 def _list_edits(before: DesignRecord, expected: DesignRecord, after: DesignRecord) -> list[diff.Change]:
