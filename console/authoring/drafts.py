@@ -25,8 +25,10 @@ def load_draft(request: PageRequest, slug: str) -> tuple[Integration, Revision |
     return integration, draft if draft.may_change or request.method == "POST" else None
 
 
-def render_no_draft(request: PageRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
-    """Explain why there is no draft to edit, and what to do about it."""
+def render_no_draft(
+    request: PageRequest, integration: Integration, *, status: int = 200, next_url: str = ""
+) -> HttpResponse:
+    """Explain why there is no draft to edit, and what to do about it. A new draft opens at `next_url`."""
     user, revision = get_user(request), integration.current
     assert revision is not None
     design = Link("Read the design", reverse("design", args=[integration.slug]))
@@ -49,7 +51,7 @@ def render_no_draft(request: PageRequest, integration: Integration, *, status: i
             "title": "No open draft",
             "lead": f"Version {revision.version} is approved. A new draft starts as a copy of it.",
             "crumb": Link(integration.name, design.url),
-            "action": reverse("draft-new", args=[integration.slug]),
+            "action": reverse("draft-new", args=[integration.slug], query={"next": next_url} if next_url else None),
             "button": "Start a draft",
         }
         return render(request, "console/form.html", context, status=status)

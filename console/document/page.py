@@ -8,6 +8,7 @@ from django.template.loader import render_to_string
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
+from console.accounts.session import get_next_page
 from console.authoring import descriptions, exports, presence
 from console.current_user import get_user
 from console.document.links import build_section_url
@@ -112,6 +113,8 @@ def start_draft(request: PageRequest, slug: str) -> HttpResponse:
     """Create a draft from the newest revision, and show it."""
     integration = subject.find(slug)
     revisions.start_draft(integration, by=get_user(request))
+    if "next" in request.GET:
+        return redirect(get_next_page(request))
     section = SectionForm.read(request)["section"] or request.GET.get("section", "")
     return redirect(build_section_url(integration, section))
 

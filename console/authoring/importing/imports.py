@@ -206,7 +206,7 @@ def choose_file(request: PageRequest, slug: str) -> HttpResponse:
     """Choose or paste a file to import into a draft."""
     integration, draft = load_draft(request, slug)
     if draft is None:
-        return render_no_draft(request, integration)
+        return render_no_draft(request, integration, next_url=request.path)
     upload_result = receive_upload(request) if request.method == "POST" else None
     if upload_result and upload_result.upload:
         return redirect("import-into", slug, upload_result.upload.pk)
@@ -219,7 +219,7 @@ def into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpRespon
     """Preview what a file would change in a draft."""
     integration, draft = load_draft(request, slug)
     if draft is None:
-        return render_no_draft(request, integration)
+        return render_no_draft(request, integration, next_url=request.path)
     return _preview_or_save(request, upload, draft, reverse("import", args=[slug]))
 
 

@@ -12,6 +12,7 @@ from registry.services.review import submitting
 from tests import landscape
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, choose_environment, resubmit, upload_file
 from tests.console.browsing import text
+from tests.console.document.blocks import parse
 
 ADDRESS = "http://127.0.0.1:8511"
 STOCK = """
@@ -151,3 +152,8 @@ def test_a_second_import_preselects_the_file_where_no_one_edited(browser: Client
     assert choices == {"url": True, "summary": False, "body_schema": True}
     assert list_addresses(page) == [("staging", f"{ADDRESS}/v2")]
     assert '"quantity"' in text(page).partition("Conflicts between")[2].partition("Changes to the draft")[0]
+
+
+def test_starting_a_draft_for_an_import_leads_on_to_the_import(browser: Client, approved: Integration) -> None:
+    [start] = parse(browser.get(IMPORT_INTO_DRAFT).content).select("main form")
+    assert browser.post(str(start["action"]))["Location"] == IMPORT_INTO_DRAFT
