@@ -8,6 +8,7 @@ from typing import Any
 
 from registry.design.record import characters, labels
 from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.protocols import get_traits
 
 from ..coercion import make_unique, to_line
 from ..reading.files import refuse
@@ -313,7 +314,7 @@ def _choose_consumer_side(row: Row, protocol: str, kind: str, landscape: Landsca
     usual_side = "target" if kind in TYPES_FROM_PROVIDER else "source"
     if not landscape.assignments.can_ask or (usual_side == "target" and protocol != "other"):
         return usual_side
-    default = "" if protocol in ("database", "other") else usual_side
+    default = "" if get_traits(protocol).is_free_form else usual_side
     sample = f"{row['source']} → {row['target']}"
     label = labels.format_choice(protocol or kind)
     return landscape.assignments.ask(CALLER, label, CALLER_OPTIONS, [sample], default=default)
