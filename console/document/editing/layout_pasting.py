@@ -92,7 +92,7 @@ def _place_by_positions(items: Node, table: Table, own_type: str | None) -> tupl
     is_named = all(plain.get("record_type") for plain in layout.fields)
     for record_type, fields in fields_by_type.items():
         if not is_named:
-            _require_same_record(rows_by_type[record_type], fields)
+            _require_same_record(rows_by_type[record_type], fields, table)
         if not layout.counts_from_zero and _starts_one_early(rows_by_type[record_type], fields):
             table.require_answers(ONE_EARLY)
             layout.remarks.insert(0, ONE_EARLY)
@@ -145,12 +145,18 @@ def _span(fields: list[Plain]) -> range:
     )
 
 
-def _require_same_record(rows: list[Node], fields: list[Plain]) -> None:
+def _require_same_record(rows: list[Node], fields: list[Plain], table: Table) -> None:
     """A trailer that is pasted without its name must not replace the header."""
     positions = _span(fields)
     names = {row["name"].stored for row in rows if _is_covered(row, positions) and not row.stored.is_filler}
     lost_names = names - {plain["name"] for plain in fields}
     if positions.start == 1 and lost_names and 2 * len(lost_names) >= len(names):
+        later_names = {row["name"].stored for row in rows if (row["start"].stored or 1) > 1}
+        if POSITIONS.intersection(table.roles) == {"length"} and fields[0]["name"] in later_names:
+            raise UnreadableText(
+                "These fields would begin at position 1, in place of others. "
+                "Add their starts, or paste the whole layout."
+            )
         raise UnreadableText(
             "Other fields have these positions. To add another record type, include its name, "
             "such as Trailer record, in a row above the headings. Otherwise delete those fields first."

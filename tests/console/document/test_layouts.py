@@ -215,6 +215,13 @@ def test_a_refused_paste_changes_nothing(catalog, ann, rows, cause):
     assert list_fields() == before
 
 
+def test_a_part_with_only_lengths_is_asked_for_its_starts(catalog, ann):
+    start(ann, "files")
+    paste(ann, "Name;Length\nKind;2\nDate;8\nAmount;9")
+    assert "Add their starts, or paste the whole layout" in paste(ann, "Name;Length\nAmount;12\nTax;7").text
+    assert list_fields() == [("Kind", 1, 2), ("Date", 3, 8), ("Amount", 11, 9)]
+
+
 @pytest.mark.parametrize(
     "typed",
     ["16:00 America/New_York", "by 4 p.m. (america/new york)", "16.00, AMERICA/NEW_YORK", "1600 America/New_York"],
