@@ -11,6 +11,7 @@ from registry.services.live import release_checks
 from registry.services.monitoring.observations import name_rules
 from tests import telemetry
 from tests.console.browsing import sign_in, text
+from tests.console.marks import read_figures
 from tests.shapes import NOW, NOW_S, SHOP_HOST, count, graph, istio, opentelemetry
 
 CONSUMER, PROVIDER = "order-service", "payment-service"
@@ -98,10 +99,11 @@ def test_no_source_takes_an_unknown_status_for_a_success(source, status):
 def test_what_is_not_known_says_why_and_never_passes(observe, approved, ann, case, reason):
     check = observe(case)
     assert check.state == "failed" and reason in check.text
-    overview = text(sign_in(ann).get(f"/integrations/{approved.slug}/"))
+    response = sign_in(ann).get(f"/integrations/{approved.slug}/")
+    overview = text(response)
     assert reason in overview and reason in text(sign_in(ann).get("/problems/"))
     assert "calls match" not in overview and "0 % of calls failed" not in overview
-    assert "Error rate Not known" in overview
+    assert read_figures(response)["errors"].value == "Not known"
 
 
 @pytest.mark.long("telemetry")
