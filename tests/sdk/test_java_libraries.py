@@ -1,22 +1,19 @@
 """The Java SDK works with the oldest and the newest libraries that its page lists, and names older ones."""
 
 import os
-import re
 from pathlib import Path
 
 import pytest
 from sdk_contract.provider import Provider
 from sdk_contract.registry import TOKEN, Registry
 
-from server.demo.runtimes import JAVA_SDK, SMALL_JVM, build_java_classpath
+from server.demo.runtimes import SMALL_JVM, build_java_classpath
+from tests.sdk.java_versions import NEWEST, OLDEST
 from tests.sdk.languages import require_java, run_command
 
 pytestmark = pytest.mark.long("sdks")
 
 SOURCES = Path(__file__).parent / "java_libraries"
-ROWS = re.findall(r"^\| (\w+)[^|]* \| ([\d.]+) \| ([\d.]+) \|$", (JAVA_SDK / "README.md").read_text("utf-8"), re.M)
-OLDEST = {library.lower(): version for library, version, _ in ROWS}
-NEWEST = {library.lower(): version for library, _, version in ROWS}
 SPRING_CLIENTS = ("LiveInterceptor", "LiveRequestFactory", "LiveFilter", "LiveConnector")
 HTTP_CLIENTS = (*SPRING_CLIENTS, "LiveFeignClient", "LiveFeignCapability")
 CONTRACT = {"retry": {"max_retries": 1, "retry_on_statuses": [500]}, "timeouts": {"read_ms": 30_000}}

@@ -137,7 +137,7 @@ def test_the_retries_of_an_amqp_contract_do_not_pass_for_those_of_its_messages(s
         document = build_consumer_document(retry)
         document["contracts"][0]["protocol"] = "amqp"
         approve(document, ann, sign)
-        return text(sign_in(ann).get(reverse("connect", args=[SLUG])))
+        return text(sign_in(ann).get(reverse("connect", args=[SLUG]), {"kind": "rabbitmq"}))
 
     send(NAMES | {"processed": 1})
     assert f"states no retries for {TOPIC}" in serve({})

@@ -8,11 +8,11 @@ import pytest
 
 from server.demo.runtimes import SMALL_JVM
 from tests.sdk.java_programs import SPRING_CLOUD_BY_BOOT
+from tests.sdk.java_versions import NEWEST, OLDEST
 from tests.sdk.languages import run_command
 from tests.sdk.pasted_consumers.programs_java import remove_jars
 from tests.sdk.pasted_consumers.services import wait_for
 from tests.sdk.pasted_consumers.stories import build_events, list_dead_bodies, sign_delays
-from tests.sdk.test_java_libraries import NEWEST, OLDEST
 
 pytestmark = pytest.mark.long("consumers")
 CLIENTS = [
