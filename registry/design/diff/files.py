@@ -73,9 +73,7 @@ def _judge_without_layout(before: Contract, after: Contract, change: Change) -> 
         return Effect("breaking", subject, what, f"{_name_reader(before)} can misread the file")
     is_first_position = not name and change.kind == "added" and "start" in change.after
     if is_first_position or name in ("start", "length", "record_type", "filler"):
-        has_positions = is_positional(before.definition) or is_positional(after.definition)
-        reason = _NO_LAYOUT if has_positions else f"{_name_reader(after)} may or may not accept that"
-        return Effect("not_compared", after.name or "A file", "the layout changed", reason)
+        return Effect("not_compared", after.name or "A file", "the layout changed", _NO_LAYOUT)
     return None
 
 

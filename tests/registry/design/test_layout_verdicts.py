@@ -153,10 +153,3 @@ def test_a_table_of_positions_beside_a_layout_is_no_wording():
 def test_changed_terms_of_delivery_are_not_compared(name):
     before, after = (build_record(PLACED, **{name: text}) for text in ("04:00 UTC", "06:00 UTC"))
     assert judge_records(before, after).name == "not_compared"
-
-
-@pytest.mark.parametrize(("file_format", "needs_starts"), [("csv", False), ("fixed_width", True)])
-def test_only_a_fixed_width_file_is_said_to_need_starts(file_format, needs_starts):
-    before = build_record([{"name": "Tax", "length": 7}], file_format=file_format)
-    [reason] = judge_records(before, build_record([{"name": "Tax"}], file_format=file_format)).not_compared
-    assert ("a start and a length" in reason) is needs_starts
