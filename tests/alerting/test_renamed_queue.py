@@ -35,7 +35,7 @@ def test_only_the_signed_queue_meets_the_promise(is_signed, production):
     [evidence] = load_evidence(Integration.objects.all(), production).values()
     promises = check_promises(evidence.record, evidence, timezone.now())
     [promise] = [promise for promise in promises if promise.kind == "dead_letter_queue"]
-    assert promise.state == ("holds" if is_signed else "not_set_up")
+    assert (promise.state, promise.is_problem) == (("holds", False) if is_signed else ("not_known", True))
 
 
 def test_the_signed_queue_is_proposed(is_signed, approved, topic, production):

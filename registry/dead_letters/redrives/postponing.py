@@ -7,7 +7,8 @@ from datetime import timedelta
 
 from django.utils import timezone
 
-from registry.models import Broker, DeadLetterSource
+from registry.brokers import BROKERS
+from registry.models import DeadLetterSource
 from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.models.monitoring.messages import load_running_consumers
 
@@ -16,7 +17,7 @@ RECENT = timedelta(seconds=2 * REPORT_EVERY_SECONDS)
 
 
 def may_hold_messages(source: DeadLetterSource) -> bool:
-    if source.integration_id is None or source.broker.kind != Broker.Kind.RABBITMQ:
+    if source.integration_id is None or not BROKERS[source.broker.kind].has_management_api:
         return False
     now = timezone.now()
     consumers = load_running_consumers([source.integration_id], source.broker.environment, now)[source.integration_id]

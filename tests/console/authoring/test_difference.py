@@ -64,7 +64,7 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
     draft = Revision.objects.get(pk=review.revision_id)
     draft = save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
-    assert list_changes(page) == ["Service levels, RTO (acceptable downtime): 1 h"]
+    assert list_changes(page) == ["Service levels, RTO (acceptable downtime): empty 1 h"]
     assert "0.1 Withdrawn → 0.2 Draft" in text(page)
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="With an RTO")
     assert list_changes(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == list_changes(page)

@@ -54,6 +54,7 @@ VERSIONS = {
 def test_releases_only_differ_where_their_records_do(kind):
     for old, new in permutations(VERSIONS[kind], 2):
         before, after, _ = build_sides(release(old), release(new))
+        assert before is not None
         assert list_contract_changes(compare(before, after)) <= list_contract_changes(compare(old, new))
         assert compile_settings(before, "production") == compile_settings(old, "production")
         assert compile_settings(after, "production") == compile_settings(new, "production")

@@ -54,7 +54,7 @@ def read_part(response, selector):
 
 
 def take(client, label):
-    button = parse(client.get(DESIGN).content).find("button", string=label)
+    [button] = [own for own in parse(client.get(DESIGN).content).select("button") if own.text.strip() == label]
     fields = {"at": button.parent.find(attrs={"name": "at"})["value"], "text": button["value"]}
     client.post(f"{DESIGN}take/", fields)
     return fields

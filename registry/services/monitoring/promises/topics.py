@@ -109,9 +109,12 @@ def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
     if source is None and topic.broker and topic.broker not in evidence.brokers:
         return _describe_missing_broker(promise, topic)
     if source is None:
-        return promise(
-            State.NOT_SET_UP, "The queue isn't connected", Step("Connect the queue", evidence.build_path("source-new"))
-        )
+        connect = Step("Connect the queue", evidence.build_path("source-new"))
+        for other in evidence.sources:
+            if (other.integration_id, other.topic) == (evidence.release.integration_id, topic.name):
+                title = f"The dead-letter queue {topic.dead_letter} isn't connected"
+                return promise(State.NOT_KNOWN, f"Only {other.place} is connected", connect, title=title)
+        return promise(State.NOT_SET_UP, "The queue isn't connected", connect)
     details = Step("See the queue", build_path("source", source.pk))
     read = partial(promise, step=details, source=f"Broker {source.broker.slug}", observed_at=source.looked_at)
     queue = queue_states.parse(vars(source)["queue"])

@@ -29,8 +29,8 @@ def report_outage(source):
     now = timezone.now()
     instance = baker.make(Instance, system=System.objects.first(), environment=source.broker.environment, seen_at=now)
     entry = {"topic": "orders", "group": "billing", "grown_at": now.isoformat(), "stuck_seconds": 9, "stuck_on": ""}
-    fields = {"counters": {}, "shares": {}, "postponements": [entry]}
-    baker.make(ProcessTotal, instance_id=instance.pk, integration=source.integration, reported_at=now, **fields)
+    baker.make(ProcessTotal, instance_id=instance.pk, integration=source.integration, reported_at=now)
+    ProcessTotal.objects.update(postponements=[entry])
 
 
 def test_a_message_is_not_taken_while_its_consumer_puts_messages_off(job, source):
