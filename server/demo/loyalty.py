@@ -36,7 +36,8 @@ class Page(Handler):
 
 
 class UnknownTenantException(Exception):
-    pass
+    # Dead letters name an error's module. They must have one cause, whether this file is run or imported.
+    __module__ = "__main__"
 
 
 class Loyalty:
