@@ -314,13 +314,16 @@ def test_x_death_header_is_stored_completely(quorum: QuorumWorld, create_source:
     assert abs((timezone.now() - failure["time"]).total_seconds()) < 600
 
 
-def test_deeply_nested_header_tables_do_not_block_collection(quorum: QuorumWorld, create_source: SourceFactory) -> None:
+def test_deeply_nested_header_tables_do_not_block_collection(
+    quorum: QuorumWorld, create_source: SourceFactory, monkeypatch: pytest.MonkeyPatch
+) -> None:
     source, place = create_source(quorum)
     table: dict[str, Any] = {}
     for _ in range(3_000):
         table = {"a": table}
     default_limit = sys.getrecursionlimit()
-    # The client that sends the message is recursive as well.
+    # The client that sends the message is recursive as well, and has a limit of its own.
+    monkeypatch.setattr("pika.data._MAX_FIELD_NESTING_DEPTH", 20_000)
     sys.setrecursionlimit(20_000)
     try:
         quorum.put(place, (b"poison", (("deep", table),), None, ""), TWIN)
