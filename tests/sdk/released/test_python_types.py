@@ -12,7 +12,8 @@ from tests.sdk.released.checkouts import COMMITS, TODAY
 
 NEW_OPTIONAL_ARGUMENTS = {
     "Integration.report": r"(caller_timeouts|refused): bool =, |whole_calls: bool \| None =, "
-    r"|, (messages|consumer_state|credential_failures): bool ="
+    r"|, (messages|consumer_state|credential_failures): bool =",
+    "Integration.consumer": r" \| Subscription",  # beside a topic's name
 }
 
 
