@@ -1,5 +1,6 @@
 package example;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import integrationregistry.OfflineRegistry;
 import java.io.File;
@@ -16,6 +17,7 @@ import java.util.concurrent.FutureTask;
 public class Leftovers {
   private static final int OWN_TIMEOUT_MS = 600_000;
 
+  @JsonIgnoreProperties("pause_ms") // these clients read the body themselves
   public record Case(String client, String mode, String url, String fault, String settings, String patient) {}
 
   public static void main(String[] arguments) throws Exception {

@@ -11,13 +11,13 @@ const createAgent = () => new Agent({ keepAlive: true, maxSockets: 1 });
 
 function useFetch(integration, library, pool) {
   const client = integration.http("api", { fetch: (url, init) => library(url, { ...init, ...pool }) });
-  return async (url) => (await client(url, { redirect: "follow" })).text();
+  return { send: (url) => client(url, { redirect: "follow" }), read: (response) => response.text() };
 }
 
 function useAxios(integration, defaults, read = String) {
   const config = { proxy: false, validateStatus: null, httpAgent: createAgent(), ...defaults };
   const client = integration.axios(axios, "api", { config });
-  return async (url) => read((await client.get(url)).data);
+  return { send: (url) => client.get(url), read: (response) => read(response.data) };
 }
 
 const CLIENTS = {
@@ -30,11 +30,12 @@ const CLIENTS = {
   "axios on fetch": (integration) => useAxios(integration, { adapter: "fetch" }),
 };
 
-async function runCase({ client, mode, url, fault, settings, patient }, number) {
+async function runCase({ client, mode, url, fault, settings, patient, pause_ms: pauseMs }, number) {
   await sleep(number * 25);
   const registry = new OfflineRegistry({ orders: JSON.parse(settings) }, { mode });
-  const getText = await CLIENTS[client](await registry.integration("orders"));
-  const call = () => getText(`${url}/${fault}`).catch(String);
+  const { send, read } = await CLIENTS[client](await registry.integration("orders"));
+  const readAfterPause = (response) => sleep(pauseMs, response).then(read);
+  const call = () => send(`${url}/${fault}`).then(readAfterPause).catch(String);
   await call();
   await call();
   await (await fetch(`${url}/recover`)).text();

@@ -27,8 +27,8 @@ HTTPX: dict[str, Any] = {
 }
 
 
-async def open_client(stack, integration, name):
-    """Return an async function that gets the text of a URL."""
+async def open_client(stack, integration, name, pause_s):
+    """Return an async function that gets the text of a URL, and pauses between its headers and its body."""
     is_streamed, name = name.endswith(" stream"), name.removesuffix(" stream")
     if name == "httpx":
         client = stack.enter_context(integration.http("api", **HTTPX))
@@ -45,13 +45,20 @@ async def open_client(stack, integration, name):
 
     async def get_text(url):
         if name == "aiohttp":
-            return await (await client.get(url)).text()
+            response = await client.get(url)
+        elif name == "requests":
+            response = await asyncio.to_thread(client.get, url, stream=is_streamed)
+        elif name == "httpx":
+            response = await asyncio.to_thread(client.send, client.build_request("GET", url), stream=is_streamed)
+        else:
+            response = await client.send(client.build_request("GET", url), stream=is_streamed)
+        await asyncio.sleep(pause_s)
+        if name == "aiohttp":
+            return await response.text()
         if name == "requests":
-            return await asyncio.to_thread(lambda: client.get(url, stream=is_streamed).text)
-        request = client.build_request("GET", url)
+            return await asyncio.to_thread(lambda: response.text)
         if name == "httpx":
-            return await asyncio.to_thread(lambda: client.send(request, stream=is_streamed).read().decode())
-        response = await client.send(request, stream=is_streamed)
+            return (await asyncio.to_thread(response.read)).decode()
         return (await response.aread()).decode()
 
     return get_text
@@ -60,7 +67,7 @@ async def open_client(stack, integration, name):
 async def run_case(stack, control, case, delay_s):
     await asyncio.sleep(delay_s)
     registry = OfflineRegistry({"orders": json.loads(case["settings"])}, mode=case["mode"])
-    get_text = await open_client(stack, registry.integration("orders"), case["client"])
+    get_text = await open_client(stack, registry.integration("orders"), case["client"], case["pause_ms"] / 1_000)
     outcomes = []  # errors stay alive, as in an error tracker, so that their end can't close a connection
 
     async def call():

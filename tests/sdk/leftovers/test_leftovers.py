@@ -25,20 +25,25 @@ SETTINGS = {
     "read": {"timeouts": {"read_ms": LIMIT_MS}},
 }
 SITUATIONS = [*product(FAULTS, ["total"]), ("stalled-body", "attempt"), ("silent", "attempt"), ("silent", "read")]
+# A caller that reads after the total time finds a part of the body waiting.
+LATE_READS = [("stalled-body", "total"), ("stalled-chunks", "total"), ("dripping-body", "total")]
+LATE_READ_MS = LIMIT_MS + 200
 
 
 def format_settings(contract, endpoint):
     return json.dumps({"contracts": {"api": contract | ONE_SLOT | {"endpoint": endpoint}}})
 
 
-def assert_no_leftovers(command, clients, folder, **variables):
-    situations = list(product(SITUATIONS, ["signed", "full"], clients))
+def assert_no_leftovers(command, clients, folder, *, late_readers=(), **variables):
+    situations = list(product(SITUATIONS, ["signed", "full"], clients, [0]))
+    situations += product(LATE_READS, ["signed", "full"], late_readers, [LATE_READ_MS])
     with HoldingProvider() as provider:
         patient = format_settings({"timeouts": {"connect_ms": 5_000, "total_ms": 5_000}}, provider.url)
         cases = []
-        for number, ((fault, setting), mode, client) in enumerate(situations):
+        for number, ((fault, setting), mode, client, pause_ms) in enumerate(situations):
             settings = {"settings": format_settings(SETTINGS[setting], provider.url), "patient": patient}
-            cases.append({"client": client, "mode": mode, "url": f"{provider.url}/{number}", "fault": fault} | settings)
+            caller = {"client": client, "mode": mode, "pause_ms": pause_ms}
+            cases.append(caller | settings | {"url": f"{provider.url}/{number}", "fault": fault})
         (folder / "cases.json").write_text(json.dumps(cases))
         run_command(command, folder, **variables)
     outcomes = json.loads((folder / "outcomes.json").read_text())
@@ -51,14 +56,17 @@ def assert_no_leftovers(command, clients, folder, **variables):
 
 
 def test_python_clients_leave_nothing_behind(tmp_path):
-    clients = ["httpx", "async httpx", "requests", "aiohttp", "httpx stream", "async httpx stream", "requests stream"]
+    streams = ["aiohttp", "httpx stream", "async httpx stream", "requests stream"]
+    clients = ["httpx", "async httpx", "requests", *streams]
     command = [sys.executable, str(HERE / "caller.py")]
-    assert_no_leftovers(command, clients, tmp_path, PYTHONPATH=str(PROJECT / "sdk/python/src"))
+    assert_no_leftovers(command, clients, tmp_path, late_readers=streams, PYTHONPATH=str(PROJECT / "sdk/python/src"))
 
 
 def test_node_clients_leave_nothing_behind(tmp_path):
-    clients = ["fetch", "undici", "node-fetch", "axios", "axios as a stream", "axios on fetch"]
-    assert_no_leftovers(["node", str(HERE / "caller.cjs")], clients, tmp_path, NODE_PATH=str(install_node_packages()))
+    streams = ["fetch", "undici", "node-fetch", "axios as a stream"]
+    clients = ["axios", "axios on fetch", *streams]
+    command = ["node", str(HERE / "caller.cjs")]
+    assert_no_leftovers(command, clients, tmp_path, late_readers=streams, NODE_PATH=str(install_node_packages()))
 
 
 @pytest.mark.long("sdks")

@@ -348,7 +348,10 @@ class _Deadline(httpx.SyncByteStream):
                     raise
             if part is None:
                 return
-            _check_total_time(self._ends_at, self._library)
+            if time.monotonic() >= self._ends_at:
+                # httpcore only closes a connection after its own errors.
+                self.close()
+                raise _build_late_error(self._library)
             yield part
 
     def close(self) -> None:
@@ -366,7 +369,7 @@ class _AsyncDeadline(httpx.AsyncByteStream):
                 with anyio.fail_after(max(0.0, self._ends_at - time.monotonic())):
                     part = await anext(parts, None)
             except TimeoutError as error:
-                raise self._library.convert_error(OutOfTime("the total time of the call is over")) from error
+                raise _build_late_error(self._library) from error
             except self._library.module.TimeoutException:
                 _check_total_time(self._ends_at, self._library)
                 raise
@@ -386,7 +389,11 @@ def _add_plain_verdict(response: httpx.Response) -> httpx.Response:
 
 def _check_total_time(ends_at: float, library: Library) -> None:
     if time.monotonic() >= ends_at:
-        raise library.convert_error(OutOfTime("the total time of the call is over"))
+        raise _build_late_error(library)
+
+
+def _build_late_error(library: Library) -> Exception:
+    return library.convert_error(OutOfTime("the total time of the call is over"))
 
 
 def _iter_body(stream: Any, ends_at: float, library: Library) -> Iterator[bytes]:
