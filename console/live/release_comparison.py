@@ -1,11 +1,10 @@
 """Compares releases: the settings of each as a record, and the differences between two of them."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from console.comparisons.comparison import Comparison
 from registry.delivery.document import extract_served_part
-from registry.delivery.overrides import apply_patch
+from registry.delivery.overrides import OverriddenRecord, apply_patch
 from registry.design.record import DesignRecord
 from registry.document.comparing.change_list import ListedChange, list_changes
 from registry.document.document_view import DocumentView
@@ -78,10 +77,11 @@ def build_sides(
 ) -> tuple[DesignRecord | None, DesignRecord, tuple[ForcedBreaker, ...]]:
     """Return the settings of two releases as records, and the breakers that they force differently."""
     environment = new.environment.slug
-    old_record, new_record = apply_override(old) if old else None, apply_override(new)
-    before = extract_served_part(old_record, environment, compared_with=new_record) if old_record else None
-    after = extract_served_part(new_record, environment, compared_with=old_record)
-    forced_before, forced_after = _list_forced(old) if old else {}, _list_forced(new)
+    old_side, new_side = _overlay_patch(old) if old else None, _overlay_patch(new)
+    old_record = old_side.record if old_side else None
+    before = extract_served_part(old_record, environment, compared_with=new_side.record) if old_record else None
+    after = extract_served_part(new_side.record, environment, compared_with=old_record)
+    forced_before, forced_after = old_side.forced if old_side else {}, new_side.forced
     names = sorted({*forced_before, *forced_after})
     forced = (ForcedBreaker(name, forced_before.get(name, ""), forced_after.get(name, "")) for name in names)
     return before, after, tuple(breaker for breaker in forced if breaker.before != breaker.after)
@@ -89,12 +89,10 @@ def build_sides(
 
 def apply_override(release: Release) -> DesignRecord:
     """Return the release's whole record, with the values of its override."""
+    return _overlay_patch(release).record
+
+
+def _overlay_patch(release: Release) -> OverriddenRecord:
     if release.patch:
-        return apply_patch(release.revision.record, release.environment.slug, release.patch).record
-    return release.revision.record
-
-
-def _list_forced(release: Release) -> Mapping[str, str]:
-    if not release.patch:
-        return {}
-    return apply_patch(release.revision.record, release.environment.slug, release.patch).forced
+        return apply_patch(release.revision.record, release.environment.slug, release.patch)
+    return OverriddenRecord(release.revision.record)

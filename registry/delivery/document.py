@@ -126,8 +126,9 @@ def _find_served_names(contract: Contract, environment: str) -> set[str | None]:
 
 def _changes_reads_only(contract: Contract, names: set[str | None]) -> bool:
     """Whether `reads_only` would differ if the contract had only these operations."""
-    kept = tuple(operation for operation in list_named_operations(contract) if operation.name in names)
-    return lists_only_reads(contract) != lists_only_reads(contract.model_copy(update={"operations": kept}))
+    served_operations = tuple(operation for operation in list_named_operations(contract) if operation.name in names)
+    served_contract = contract.model_copy(update={"operations": served_operations})
+    return lists_only_reads(contract) != lists_only_reads(served_contract)
 
 
 def _find_deciding_name(operations: Sequence[Operation]) -> str | None:
