@@ -3,17 +3,13 @@
 An SDK that can't reach its database moves each message to a wait queue, again and again, and says so in its reports.
 """
 
-from datetime import timedelta
-
 from django.utils import timezone
 
 from registry.brokers import BROKERS
 from registry.models import DeadLetterSource
-from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.models.monitoring.messages import load_running_consumers
 
 NOTE = "A consumer reports that it puts messages off, so this one may be in a wait queue."
-RECENT = timedelta(seconds=2 * REPORT_EVERY_SECONDS)
 
 
 def may_hold_messages(source: DeadLetterSource) -> bool:
@@ -21,4 +17,4 @@ def may_hold_messages(source: DeadLetterSource) -> bool:
         return False
     now = timezone.now()
     consumers = load_running_consumers([source.integration_id], source.broker.environment, now)[source.integration_id]
-    return any(own.stuck_seconds or own.postponed_at > now - RECENT for own in consumers.postponements)
+    return any(own.stuck_seconds or own.is_recent(now) for own in consumers.postponements)

@@ -12,11 +12,12 @@ from registry.delivery.reports import MessageCounts
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment
-from ..live.instances import SILENT_AFTER, Instance
+from ..live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, Instance
 from .traffic import ProcessTotal
 
 COUNTED_PERIOD = timedelta(hours=24)
 RETENTION = timedelta(days=7)
+RECENT = timedelta(seconds=4 * REPORT_EVERY_SECONDS)
 
 
 class MessageHour(models.Model):
@@ -75,6 +76,9 @@ class Postponement:
     postponed_at: datetime
     stuck_seconds: int
     stuck_on: str
+
+    def is_recent(self, now: datetime) -> bool:
+        return self.postponed_at > now - RECENT
 
 
 @dataclass(slots=True)

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import partial
 
 from registry.design.quantities.plurals import format_count
@@ -13,7 +13,6 @@ from registry.services.monitoring.promises.promise import Kind, Promise, State, 
 
 STUCK_AFTER_S = 20
 """Less than the time between two reports, so that the second one shows it."""
-RECENT = timedelta(minutes=2)
 CAUSES = {
     "database": "it can't reach its database",
     "handler": "a message keeps failing, and no retries are signed",
@@ -27,7 +26,7 @@ def check_progress(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     by_consumer = defaultdict(list)
     for postponement in evidence.consumers.postponements:
         topic, group = postponement.topic, postponement.group
-        if postponement.stuck_seconds >= STUCK_AFTER_S or postponement.postponed_at > now - RECENT:
+        if postponement.stuck_seconds >= STUCK_AFTER_S or postponement.is_recent(now):
             subject = f"Group {group}" if group in signed_groups.get(topic, ()) else "A consumer"
             place = topic if topic in signed_groups else "a topic that isn't in the record"
             by_consumer[subject, place].append(postponement)
@@ -44,7 +43,7 @@ def _judge(subject: str, place: str, postponements: list[Postponement], evidence
     )
     stuck_count = sum(postponement.stuck_seconds >= STUCK_AFTER_S for postponement in postponements)
     if not stuck_count:
-        return promise(State.NOT_KNOWN, "Messages were put off in the last two minutes")
+        return promise(State.NOT_KNOWN, "Messages were put off in the last few minutes")
     minutes = longest.stuck_seconds // 60
     duration = format_count(minutes, "minute") if minutes else format_count(longest.stuck_seconds, "second")
     cause = CAUSES.get(longest.stuck_on, OTHER_CAUSE)
