@@ -156,7 +156,7 @@ def settle_uncertain(letter: DeadLetter, *, arrived: bool, reason: str, by: Pers
     locked_letter = DeadLetter.objects.select_for_update().get(pk=letter.pk)
     if locked_letter.state != State.UNCERTAIN or locked_letter.is_result_unknown:
         raise Conflict(
-            f"It is {locked_letter.get_state_display().lower()}.",
+            locked_letter.describe_state(),
             "Only messages with uncertain delivery can be marked as delivered or not delivered.",
         )
     _settle(letter.source, job, [letter.pk], arrived=arrived, reason=reason, by=by)

@@ -87,7 +87,7 @@ def compare_input(theirs: EditStart, body: str | None, headers: Sequence[tuple[s
 
 def require_editable(letter: DeadLetter) -> None:
     if letter.state not in (State.OPEN, State.PARKED):
-        raise Conflict(f"It is {letter.get_state_display().lower()}.", "Only open and parked messages can be edited.")
+        raise Conflict(letter.describe_state(), "Only open and parked messages can be edited.")
 
 
 @transaction.atomic

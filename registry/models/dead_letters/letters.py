@@ -357,6 +357,11 @@ class DeadLetter(GuessedFailure):
         """The ID that the producer gave it, or ""."""
         return "" if self.wire_id.startswith(GENERATED_ID) else self.wire_id
 
+    def describe_state(self) -> str:
+        if self.state == self.State.RETURNED:
+            return "It failed again."
+        return f"It is {self.get_state_display().lower()}."
+
     @property
     def is_failure_time_known(self) -> bool:
         return self.died_at != self.harvested_at

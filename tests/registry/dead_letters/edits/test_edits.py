@@ -117,6 +117,9 @@ def test_edit_requires_permission_a_change_and_an_open_letter(
     actions.archive(letter.source, [letter.pk], reason="Old", by=ops_on_call)
     with pytest.raises(Conflict, match="It is archived"):
         edits.edit(letter, body=build_body(total=2), headers=DISPLAYED_HEADERS, reason="Try", by=ops_on_call)
+    letter.state = letter.State.RETURNED
+    with pytest.raises(Conflict, match="It failed again"):
+        edits.require_editable(letter)
     assert not PayloadEdit.objects.exists()
 
 
