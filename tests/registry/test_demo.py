@@ -181,7 +181,7 @@ def assert_letters_collected() -> None:
     assert (source.depth, source.harvested, source.trouble) == (110, 110, "")
     assert count_imbalance() == 0
     odd = DeadLetter.objects.exclude(schema_problem="")
-    assert {letter.error_class.rpartition(".")[2] for letter in odd} >= {"InvalidFormatException"}
+    assert {letter.error_class for letter in odd} == {"ValueError", "UnicodeDecodeError"}
 
 
 def test_loading_creates_the_demo_and_is_idempotent(db: None, settings: LazySettings) -> None:
