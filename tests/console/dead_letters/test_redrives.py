@@ -342,7 +342,7 @@ def test_redrive_outcomes_are_counted_and_listed_separately(source: DeadLetterSo
     results.decide_results(at=redriving.get_future_time())
     client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert "2 of 4 taken, and not back" in text(page)
+    assert "2 of 4 taken, and not back" in text(page) and "Notifies Otto Ops" in text(page)
     assert [(part.state, part.count) for part in page.context["parts"] if part.count] == [
         ("processed", 1),
         ("stayed_away", 2),
