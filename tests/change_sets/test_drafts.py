@@ -105,6 +105,16 @@ def test_a_draft_that_is_edited_after_the_preview_is_not_signed(ann):
     assert "1 draft is ready" in text(post(ann, "remaining/", {}))
 
 
+def test_a_draft_that_is_submitted_alone_after_the_preview_keeps_its_review(ann):
+    draft = add_draft("one", ann)
+    add_draft("two", ann)
+    choose(ann, "one", "two")
+    own_review = steps.submit_alone(draft, ann)
+    assert f"one : Version {own_review.version} is in review." in text(send_preview(ann))
+    assert list(Review.objects.filter(integration__slug="one")) == [own_review]
+    assert Review.objects.open().count() == 2
+
+
 def test_a_later_version_shows_its_changes_and_keeps_its_note(approved, ann):
     draft = steps.edit(approved.slug, move_url, ann)
     Revision.objects.filter(pk=draft.pk).update(change_note="From the first round.")
