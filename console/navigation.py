@@ -8,7 +8,6 @@ from django.urls import reverse
 
 from registry.access import permissions
 from registry.models import Person
-from registry.services.set_up import compatibility
 
 
 @functools.cache
@@ -23,10 +22,6 @@ def _allow_everyone(by: Person) -> bool:
 
 def _is_internal(by: Person) -> bool:
     return not by.is_restricted
-
-
-def _has_switch(release: str) -> Callable[[Person], bool]:
-    return lambda _: release in compatibility.list_offered_switches()
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,15 +110,6 @@ OTHER_PAGES = (
     Page("Self-check", "self-check", words="health worker beat backup", is_open_to=permissions.may_manage_catalog),
     Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),
     Page("Tags", "organisation", "#tags", words="labels"),
-    Page(
-        "Compatibility with 0.4.0",
-        "compatibility",
-        words="upgrade older programs switch",
-        is_open_to=_has_switch("0.4.0"),
-    ),
-    Page(
-        "Defaults of 0.6.0", "earlier-defaults", words="upgrade older programs switch", is_open_to=_has_switch("0.6.0")
-    ),
     Page("Withheld text", "withholdings", words="secret leak redact hide", is_open_to=_is_internal),
     Page("Teams", "teams"),
     Page(

@@ -106,7 +106,7 @@ from console.review import (
     verification,
 )
 from console.set_up import alerts as alert_set_up
-from console.set_up import compatibility, connect, connections, organisation, reviews, sdk_downloads
+from console.set_up import connect, connections, organisation, reviews, sdk_downloads
 from registry.design.record.base import SLUG_PATTERN
 
 
@@ -193,12 +193,6 @@ urlpatterns = [
     protected_path("set-up/", organisation.set_up, "set-up"),
     protected_path("set-up/hide/", organisation.hide_steps, "set-up-hide"),
     protected_path("organisation/", buttons.ORGANISATION, "organisation"),
-    protected_path("organisation/compatibility/", compatibility.show, "compatibility"),
-    protected_path("organisation/compatibility/on/", compatibility.turn_on, "compatibility-on"),
-    protected_path("organisation/compatibility/off/", compatibility.turn_off, "compatibility-off"),
-    protected_path("organisation/earlier-defaults/", compatibility.show_defaults, "earlier-defaults"),
-    protected_path("organisation/earlier-defaults/on/", compatibility.turn_defaults_on, "earlier-defaults-on"),
-    protected_path("organisation/earlier-defaults/off/", compatibility.turn_defaults_off, "earlier-defaults-off"),
     protected_path("organisation/review-dates/", reviews.set_review_periods, "review-periods"),
     protected_path("organisation/keywords/", buttons.KEYWORD, "mark-keyword"),
     protected_path("organisation/keywords/remove/", reviews.unmark_keyword, "unmark-keyword"),
@@ -214,8 +208,6 @@ urlpatterns = [
     protected_path("diagram-frame/", notes.diagram_frame, "diagram-frame"),
     protected_path("approval-rules/", buttons.APPROVAL_RULES, "approval-rules"),
     protected_path("approval-rules/general/", reviews.set_rules, "general-rules"),
-    protected_path("approval-rules/wider-checks/on/", rules.bind_wider_checks, "wider-checks-on"),
-    protected_path("approval-rules/wider-checks/off/", rules.relax_wider_checks, "wider-checks-off"),
     protected_path("approval-rules/new/", approval_rules.edit, "approval-rule-new"),
     protected_path("approval-rules/<int:key>/", approval_rules.edit, "approval-rule"),
     protected_path("connections/", connections.connections, "connections"),

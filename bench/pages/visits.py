@@ -89,8 +89,6 @@ def list_visits() -> list[Visit]:
         Visit("events", _lazy_url("events")),
         Visit("one event", _build_event_url),
         Visit("organisation", _lazy_url("organisation")),
-        Visit("compatibility", _lazy_url("compatibility")),
-        Visit("earlier-defaults", _lazy_url("earlier-defaults")),
         Visit("withheld text", _lazy_url("withholdings")),
         Visit("audit log", _lazy_url("audit-log")),
         Visit("audit log of one integration", _lazy_url("audit-log", chain=full_slug)),

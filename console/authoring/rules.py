@@ -1,21 +1,14 @@
 """The list of all rules, and a help page for each."""
 
-from typing import Any
-
 import yaml
-from django.contrib import messages
 from django.http import Http404, HttpResponse
-from django.shortcuts import get_object_or_404, redirect, render
-from django.views.decorators.http import require_POST
+from django.shortcuts import get_object_or_404, render
 
 from console.authoring import rule_guides
-from console.current_user import get_user
 from console.requests import PageRequest
-from registry.access import permissions
 from registry.design.record.findings import Severity
 from registry.design.rules import RULES, house
-from registry.models import Compatibility, HouseRule, Integration, SurveyFinding
-from registry.services.set_up import compatibility
+from registry.models import HouseRule, Integration, SurveyFinding
 from registry.support.shortening import shorten
 
 MAX_LENGTH = 100
@@ -37,7 +30,7 @@ def rules(request: PageRequest) -> HttpResponse:
         "count": sum(map(len, groups.values())) + len(house_rules),
         "is_filtered": bool(query or severity),
     }
-    return render(request, "console/authoring/rules.html", context | _describe_wider_checks(request))
+    return render(request, "console/authoring/rules.html", context)
 
 
 def rule(request: PageRequest, code: str) -> HttpResponse:
@@ -68,31 +61,8 @@ def house_rule(request: PageRequest, code: str) -> HttpResponse:
         "rule": {"title": parsed.message or parsed.id, "severity": parsed.finding_severity, "code": parsed.code},
         "group": "House rules",
         "definition": yaml.safe_dump(parts, sort_keys=False, allow_unicode=True),
-        "is_about_policy": parsed.is_about_policy,
-        **_describe_wider_checks(request),
     }
     return render(request, "console/authoring/rule.html", context)
-
-
-@require_POST
-def bind_wider_checks(request: PageRequest) -> HttpResponse:
-    compatibility.set_wider_checks(are_binding=True, by=get_user(request))
-    messages.success(request, "The checks of live settings are binding.")
-    return redirect("rules")
-
-
-@require_POST
-def relax_wider_checks(request: PageRequest) -> HttpResponse:
-    compatibility.set_wider_checks(are_binding=False, by=get_user(request))
-    messages.success(request, "The checks of live settings are optional.")
-    return redirect("rules")
-
-
-def _describe_wider_checks(request: PageRequest) -> dict[str, Any]:
-    return {
-        "are_binding": Compatibility.are_wider_checks_binding(),
-        "may_manage": permissions.may_manage_catalog(get_user(request)),
-    }
 
 
 def _search_house_rules(query: str, severity: str) -> list[house.HouseRule]:

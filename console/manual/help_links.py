@@ -90,8 +90,6 @@ ROUTES_BY_PAGE = {
     "administer/audit.md#take-back-a-pasted-secret": ("/withheld/",),
     "administer/audit.md": ("/trail/", "/data-flows/"),
     "administer/audit.md#verify-a-signature": ("/verify/", f"{INTEGRATION}/evidence/"),
-    "../UPGRADING.md#compatibility-with-040": ("/organisation/compatibility/",),
-    "../UPGRADING.md#defaults-of-060": ("/organisation/earlier-defaults/",),
     "operate/troubleshooting.md#the-self-check": ("/problems/self-check/",),
     "operate/install.md#set-up-your-organisation": ("/set-up/", "/organisation/"),
     "reference/records-api.md#exports": (f"{INTEGRATION}/exports/",),

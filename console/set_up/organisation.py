@@ -16,7 +16,6 @@ from console.forms.form_pages import FormData
 from console.forms.uploads import read_upload
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
-from console.set_up import compatibility
 from console.set_up.forms import FirstAccountForm, NameForm, SetUpForm
 from registry.access import permissions
 from registry.models import (
@@ -95,7 +94,6 @@ def edit(request: PageRequest) -> HttpResponse:
             "fields": CustomField.objects.all(),
             "page": _paginate_tags(read_cursor(request.GET)),
             "counted_up_to": MAX_COUNT,
-            "switches": compatibility.list_switches(),
         }
 
     return edit_pages.handle(

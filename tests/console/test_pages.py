@@ -56,8 +56,6 @@ FULL = [
     ("landscape-mermaid", {}, "", 15),
     ("systems", {}, "", 15),
     ("organisation", {}, "", 10),
-    ("compatibility", {}, "", 10),
-    ("earlier-defaults", {}, "", 10),
     ("data-flows", {}, "?classification=unclassified", 15),
     ("confirm", {"slug": "orders-to-payments"}, "", 10),
     ("system", {"slug": "order-service"}, "", 25),

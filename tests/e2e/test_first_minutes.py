@@ -214,5 +214,4 @@ def test_three_people_of_one_team_approve_an_outside_provider(
     ada.get_by_role("link", name="Connect a service").click()
     assert run_in_shell(connect(ada)).startswith("HTTP/1.1 200")
     assert list_layout_problems(ada, "/organisation/", "first-organisation") == {}
-    assert list_layout_problems(ada, "/organisation/compatibility/", "first-compatibility") == {}
     assert list_layout_problems(ada, "/integrations/new/", "first-new") == {}

@@ -11,7 +11,7 @@ from console.problems import coverage
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.design.rules import house
-from registry.models import Integration, Notice, SurveyFinding
+from registry.models import Compatibility, Integration, Notice, SurveyFinding
 from registry.services.authoring import house_rules, rechecks, revisions, surveys
 from registry.services.catalog import entries
 from tests import landscape
@@ -58,7 +58,7 @@ def test_a_house_rule_fires_exactly_if_a_served_policy_breaks_it():
         assert bool(house.check(record, [rule])) == is_broken
 
 
-def test_a_wider_finding_is_a_hint_until_it_is_made_binding(draft, ada, ann):
+def test_a_wider_finding_is_a_hint_until_it_is_made_binding(draft, ada):
     house_rules.save("few", FEW_RETRIES, by=ada)
     document = landscape.build_document()
     document["contracts"][0]["policy"]["environments"] = [{"environment": "production", "retry": {"max_retries": 6}}]
@@ -68,10 +68,8 @@ def test_a_wider_finding_is_a_hint_until_it_is_made_binding(draft, ada, ann):
         return [(finding.severity, finding.path) for finding in findings if finding.code == "house/few"]
 
     path = "contracts[payments-api].policy.environments[production].retry.max_retries"
-    assert sign_in(ann).post("/approval-rules/wider-checks/on/").status_code == 403
     assert check() == [("hint", path)]
-    assert "Make them binding" in text(sign_in(ada).get("/rules/house/few/"))
-    sign_in(ada).post("/approval-rules/wider-checks/on/")
+    Compatibility.objects.update_or_create(pk=1, defaults={"has_binding_wider_checks": True})
     assert check() == [("error", path)]
 
 
