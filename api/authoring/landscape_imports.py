@@ -6,7 +6,7 @@ from rest_framework.request import Request
 
 from api import bodies, query_params
 from api.auth import get_person
-from api.authoring import earlier_defaults, imports
+from api.authoring import imports
 from api.endpoints import Endpoint
 from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from api.shapes import Shape
@@ -54,7 +54,12 @@ class LandscapeImport(Endpoint):
             query_parameter(
                 "correct", "Whether to correct untouched drafts of an earlier file. Default: false", BOOLEANS
             ),
-            earlier_defaults.GUESS_SIDES,
+            query_parameter(
+                "guess_sides",
+                "Whether the sides follow a column that seems to name protocols, and stay open for an unknown "
+                "protocol. Default: false",
+                BOOLEANS,
+            ),
         ),
         operation_id="import_landscape",
     )
@@ -70,7 +75,7 @@ class LandscapeImport(Endpoint):
             params["filename"],
             by=by,
             corrects=params["correct"] == "true",
-            guesses_sides=earlier_defaults.should_guess_sides(params["guess_sides"]),
+            guesses_sides=params["guess_sides"] == "true",
         )
         if applied := params["apply"] == "true":
             landscape_imports.apply(plan, by=by)

@@ -9,7 +9,7 @@ from rest_framework.response import Response
 
 from api import bodies, pins
 from api.auth import get_person
-from api.authoring import earlier_defaults, record_responses
+from api.authoring import record_responses
 from api.authoring.shapes import Difference
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
@@ -68,8 +68,7 @@ class RecordFiles(Shape):
     change_set: Text = ""
     """A title. With one, the reviews become a change set, which each signer signs with one confirmation."""
     base_urls: Literal["compare", "ignore"] | None = None
-    """With `compare`, another path in a base URL is breaking in this answer, but not in a review. Default: `ignore`,
-    unless the defaults of 0.6.0 are on."""
+    """With `compare`, another path in a base URL is breaking in this answer, but not in a review. Default: `ignore`."""
 
 
 class RecordFilesToApply(RecordFiles):
@@ -246,7 +245,7 @@ def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
         description_files,
         body.change_set,
         pins.get_pinned_release(request),
-        compares_base_urls=earlier_defaults.should_compare_base_urls(body.base_urls),
+        compares_base_urls=body.base_urls == "compare",
     )
     return folders.Folder(body.configuration, body.prune, records)
 

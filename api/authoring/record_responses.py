@@ -14,7 +14,6 @@ from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
 from registry.services.authoring import verdicts
-from registry.services.word_matching import load_word_matching
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "project", "state", "type", "criticality", "purpose", "owner__username", "custom_fields"),
@@ -79,10 +78,9 @@ def serialize_difference(
         record_shapes.FieldChange.from_attributes(change, breaking=verdict.get_for_change(change) == "breaking")
         for change in compare(before, after)
     ]
-    matching = load_word_matching(slug, before, after)
     consequences = [
         record_shapes.Consequence.from_attributes(consequence, sentence=str(consequence))
-        for consequence in assess(before, after, verdict.definition_effects, matching=matching)
+        for consequence in assess(before, after, verdict.definition_effects, slug=slug)
     ]
     return record_shapes.Difference.model_validate(
         {

@@ -10,7 +10,7 @@ from rest_framework.response import Response
 
 from api import bodies, etags, pins, query_params
 from api.auth import get_person
-from api.authoring import earlier_defaults, list_filters, record_etags
+from api.authoring import list_filters, record_etags
 from api.authoring import shapes as record_shapes
 from api.authoring.record_responses import (
     select_for_response,
@@ -37,6 +37,7 @@ from registry.services.review import submitting
 from registry.support import released_api
 
 DOCUMENT_TYPES = ("application/json", "application/yaml")
+BASE_URL_CHOICES = ("compare", "ignore")
 
 
 class IntegrationList(Endpoint):
@@ -293,7 +294,9 @@ class Diff(Endpoint):
                 "from", "The older version. Default: the one in force, or an empty record if there is none"
             ),
             query_parameter("to", "The newer version. Default: the newest"),
-            earlier_defaults.BASE_URLS,
+            query_parameter(
+                "base_urls", "With `compare`, another path in a base URL is breaking. Default: ignore", BASE_URL_CHOICES
+            ),
         ),
         operation_id="compare_versions",
     )
@@ -302,14 +305,13 @@ class Diff(Endpoint):
 
         A version is a saved version, or one that was submitted under its own number and edited afterwards.
         """
-        params = query_params.parse(request, {"from": (), "to": (), "base_urls": earlier_defaults.BASE_URL_CHOICES})
+        params = query_params.parse(request, {"from": (), "to": (), "base_urls": BASE_URL_CHOICES})
         owner = get_integration(slug)
         if owner.current is None:
             raise Http404
         old = get_version(owner, params["from"]) if params["from"] else find_version(owner, "in-force")
         new = get_version(owner, params["to"] or owner.current.version)
-        compares_base_urls = earlier_defaults.should_compare_base_urls(params["base_urls"])
-        verdict = verdicts.judge(old, new, compares_base_urls=compares_base_urls)
+        verdict = verdicts.judge(old, new, compares_base_urls=params["base_urls"] == "compare")
         return serialize_difference(slug, old, new.record, new.number, verdict)
 
 

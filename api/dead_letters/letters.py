@@ -2,8 +2,8 @@
 here.
 """
 
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import asdict, replace
+from collections.abc import Callable, Mapping
+from dataclasses import asdict
 from functools import partial
 from typing import Any
 
@@ -25,10 +25,8 @@ from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import content_search, contents
 from registry.dead_letters.redrives import jobs, returns, targets, waves
 from registry.dead_letters.redrives.jobs import Progress
-from registry.dead_letters.redrives.route import DEFAULT_RATE_PER_MINUTE, RATE_OF_0_4_PER_MINUTE
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.models import (
-    Compatibility,
     DeadLetter,
     DeadLetterSource,
     IndexedParty,
@@ -186,7 +184,7 @@ class RedriveList(Endpoint):
         queryset = RedriveJob.objects.filter(source=source).select_related("requested_by", "approved_by")
         cursor, size = query_params.pop_paging(params, default=20, limit=100)
         page = paginate(queryset, order="-requested_at", cursor=cursor, size=size)
-        progress_by_job = load_progress(page.rows)
+        progress_by_job = jobs.load_progress(page.rows)
         fields = query_params.serialize_page(request, page, lambda job: serialize_redrive(job, progress_by_job[job.pk]))
         return shapes.Redrives(**fields)
 
@@ -203,16 +201,12 @@ class RedriveList(Endpoint):
             exclude_none=True,
             exclude_defaults=True,
         )
-        default_rate = DEFAULT_RATE_PER_MINUTE
-        if Compatibility.is_on():
-            default_rate = RATE_OF_0_4_PER_MINUTE
         job = jobs.create_draft(
             source,
             Selector.read(criteria, by=by).require_searchable(source),
             reason=body.reason,
             idempotency_key=body.idempotency_key,
             rate_per_minute=body.rate_per_minute,
-            default_rate=default_rate,
             override_reason=body.override_reason,
             destination=body.destination,
             further_destinations=body.further_destinations,
@@ -305,18 +299,8 @@ def get_letter_fields(letter: DeadLetter) -> dict[str, object]:
     return fields | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
 
 
-def load_progress(redrives: Iterable[RedriveJob]) -> dict[int, Progress]:
-    """Scripts for 0.4.0 don't know `result_unknown`, and wait until the results that they know add up."""
-    progress_by_job = jobs.load_progress(redrives)
-    if any(progress.result_unknown for progress in progress_by_job.values()) and Compatibility.is_on():
-        for key, progress in progress_by_job.items():
-            presumed_count = progress.presumed_resolved + progress.result_unknown
-            progress_by_job[key] = replace(progress, presumed_resolved=presumed_count)
-    return progress_by_job
-
-
 def serialize_redrive(job: RedriveJob, progress: Progress | None = None) -> shapes.Redrive:
-    counts = asdict(progress or load_progress([job])[job.pk])
+    counts = asdict(progress or jobs.load_progress([job])[job.pk])
     # Scripts take `sent == total` for a success, and wait until the results add up to the total.
     counts["total"] += job.skipped_envelopes
     counts["refused"] += job.skipped_envelopes

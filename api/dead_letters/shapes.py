@@ -224,7 +224,7 @@ class NewRedrive(Shape):
     idempotency_key: Annotated[Text, StringConstraints(max_length=100)]
     """A unique key. A second request with the same key returns the same redrive."""
     rate_per_minute: Key | None = None
-    """The maximum rate. Default: half of the design's limit, or 600 if it has none (60 in compatibility with 0.4.0)."""
+    """The maximum rate. Default: half of the design's limit, or 600 if it has none."""
     sends_envelopes: bool = False
     """Whether envelopes that the source's header mapping doesn't open are sent whole. Otherwise they are skipped."""
     needs_evidence: bool = False
@@ -266,8 +266,7 @@ class RedriveProgress(Shape):
     resolved: int
     """Reported as processed by the consumer."""
     presumed_resolved: int
-    """Taken by a consumer and not come back in time, or marked as processed by a person. In compatibility
-    with 0.4.0, this includes `result_unknown`."""
+    """Taken by a consumer and not come back in time, or marked as processed by a person."""
     processed: int
     """Reported as processed by the consumer or a person. They also count in `resolved` or `presumed_resolved`."""
     stayed_away: int

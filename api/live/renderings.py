@@ -78,7 +78,6 @@ def _resolve(
         fix = f"Valid values: {', '.join(option.name for option in dialects.DIALECTS)}."
         return problem_response(request, "not-found", "There is no such dialect.", fix=fix)
     settings = add_streams(protocol_clients.parse_settings(release))
-    settings = dialects.add_compatibility(settings, follows_0_4=grant.follows_0_4)
     contract = request.GET.get("contract", "")
     if contract and contract not in settings["contracts"]:
         return problem_response(request, "not-found", "These settings have no contract of that name.")

@@ -17,7 +17,7 @@ from django.views.decorators.csrf import csrf_exempt
 from api.live import protocol_clients
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.design.record.characters import to_unicode_escapes
-from registry.formats.dialects import add_compatibility, resilience4j
+from registry.formats.dialects import resilience4j
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"
@@ -87,13 +87,13 @@ def _find_sources(grant: Grant, names: list[str]) -> list[Source]:
             f"{PREFIX}:{release.integration}-{grant.environment}",
             release,
             settings,
-            _build_properties(settings, name_counts, follows_0_4=grant.follows_0_4),
+            _build_properties(settings, name_counts),
         )
         for release, settings in parsed
     ]
 
 
-def _build_properties(settings: dict[str, Any], name_counts: Counter[str], *, follows_0_4: bool) -> dict[str, Any]:
+def _build_properties(settings: dict[str, Any], name_counts: Counter[str]) -> dict[str, Any]:
     """Return the properties that resilience4j and Feign read, by contract name, and all settings below `registry`.
 
     If two integrations have a contract with the same name, the integration's name is prepended to keep them apart.
@@ -103,8 +103,7 @@ def _build_properties(settings: dict[str, Any], name_counts: Counter[str], *, fo
         name if name_counts[name] == 1 else f"{integration}-{name}": contract
         for name, contract in settings["contracts"].items()
     }
-    library_settings = add_compatibility(settings | {"contracts": contracts}, follows_0_4=follows_0_4)
-    tree, _ = resilience4j.build_configuration(library_settings)
+    tree, _ = resilience4j.build_configuration(settings | {"contracts": contracts})
     flat = dict(_flatten(tree, ""))
     return flat | dict(_flatten(settings, f"{PREFIX}{_format_step(integration, first=False)}"))
 

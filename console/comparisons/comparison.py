@@ -54,7 +54,7 @@ class Comparison:
     @property
     def consequences(self) -> BySubject:
         before, after = self.view.before, self.view.record
-        consequences = assess(before, after, self._unlisted_effects, matching=self.view.word_matching)
+        consequences = assess(before, after, self._unlisted_effects, slug=self.view.slug)
         return _group_by_subject(withhold_praise(consequences, before, after))
 
     @property

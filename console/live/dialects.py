@@ -12,8 +12,8 @@ from console.integration import subject
 from console.live import library_settings
 from console.requests import PageRequest
 from registry.delivery.document import compile_settings
-from registry.formats.dialects import DIALECTS, Dialect, add_compatibility, find, neighbours
-from registry.models import Compatibility, Environment, Integration, Release
+from registry.formats.dialects import DIALECTS, Dialect, find, neighbours
+from registry.models import Environment, Integration, Release
 from registry.services.live.streams import add_streams
 
 
@@ -88,7 +88,6 @@ def _select_settings(request: PageRequest, integration: Integration) -> ChosenSe
     environment = _get_environment(request.GET.get("environment", ""))
     if environment is None:
         return None
-    follows_0_4 = Compatibility.is_on()
     version = request.GET.get("revision", "")
     if not version:
         issued = Release.objects.filter(integration=integration, environment=environment)
@@ -96,11 +95,9 @@ def _select_settings(request: PageRequest, integration: Integration) -> ChosenSe
         if release is not None:
             origin = f"version {release.revision.version}, as it is live"
             settings = release.settings | {"integration": integration.slug, "content_hash": release.content_hash}
-            settings = add_compatibility(add_streams(settings), follows_0_4=follows_0_4)
-            return ChosenSettings(environment, settings, "", origin)
+            return ChosenSettings(environment, add_streams(settings), "", origin)
     revision = subject.get_revision(integration, version)
     settings = compile_settings(revision.record, environment.slug) | {"integration": integration.slug}
-    settings = add_compatibility(settings, follows_0_4=follows_0_4)
     return ChosenSettings(environment, settings, revision.version, f"version {revision.version}, as written")
 
 

@@ -13,8 +13,7 @@ _HOLDER = """
         token.last_used_at IS NULL OR token.last_used_at < now() - make_interval(secs => %(precision)s),
         system.slug, environment.slug, release.integration, release.number, release.sha256, release.body,
         release.key_id, release.signature,
-        (SELECT number FROM registry_releasecounter counter WHERE counter.environment_id = token.environment_id),
-        EXISTS (SELECT FROM registry_compatibility WHERE follows_0_4)
+        (SELECT number FROM registry_releasecounter counter WHERE counter.environment_id = token.environment_id)
     FROM registry_token token
     LEFT JOIN registry_system system ON system.id = token.system_id
     LEFT JOIN registry_environment environment ON environment.id = token.environment_id
@@ -80,7 +79,6 @@ class Grant:
     releases: tuple[ServedRelease, ...]
     counter: int
     """The last release number of the environment."""
-    follows_0_4: bool = False
 
     @property
     def newest_number(self) -> int:
@@ -122,7 +120,5 @@ def _query_grant(statement: str, **params: str) -> Grant | None:
     releases = tuple(
         ServedRelease(row[6], row[7], row[8], bytes(row[9]), row[10], row[11]) for row in rows if row[6] is not None
     )
-    counter, follows_0_4 = rows[0][12:]
-    return Grant(
-        token_id, is_service, is_valid, use_is_due, system or "", environment or "", releases, counter or 0, follows_0_4
-    )
+    counter = rows[0][12]
+    return Grant(token_id, is_service, is_valid, use_is_due, system or "", environment or "", releases, counter or 0)

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from registry.design.alerts.listing import label_by_key
 from registry.design.alerts.proposals import propose_alerts
-from registry.design.alerts.routes import WordMatching, format_receivers
+from registry.design.alerts.routes import format_receivers, plan_alerts
 from registry.design.alerts.signals import SYNTHETIC_CHECK
 from registry.design.record import DesignRecord
 from registry.design.record.monitoring import NO_ALERTS, AlertRoute
@@ -52,9 +52,9 @@ def compute_checksum(route: AlertRoute) -> str:
     return f"{zlib.crc32(ascii(route.alerts).encode()):x}"
 
 
-def list_rows(record: DesignRecord, matching: WordMatching) -> list[AlertRow]:
+def list_rows(record: DesignRecord, slug: str) -> list[AlertRow]:
     """Return each alert with its receivers, or nothing if the record states neither an alert nor a route."""
-    plan = matching.plan(record)
+    plan = plan_alerts(record, slug)
     if not record.monitoring.alert_routes and all(alert.signal is SYNTHETIC_CHECK for alert in plan.alerts):
         return []
     rows = []
@@ -64,14 +64,14 @@ def list_rows(record: DesignRecord, matching: WordMatching) -> list[AlertRow]:
     return rows
 
 
-def list_choices(routes: Node, matching: WordMatching) -> list[RouteChoice]:
-    alerts = matching.plan(routes.root.stored).alerts
+def list_choices(routes: Node, slug: str) -> list[RouteChoice]:
+    alerts = plan_alerts(routes.root.stored, slug).alerts
     labels = label_by_key(alerts)
     choices = []
     for row in routes:
         keys = row.stored.alerts
         if not keys and row.stored.condition:
-            keys = [alert.key for alert in propose_alerts(row.stored.condition, alerts, matching.slug)]
+            keys = [alert.key for alert in propose_alerts(row.stored.condition, alerts, slug)]
         unknown = {key: f"{key} (no such alert)" for key in keys if key not in labels and key != NO_ALERTS}
         checkboxes = [Checkbox(key, label, key in keys) for key, label in (labels | unknown).items()]
         choices.append(RouteChoice(row, checkboxes))

@@ -8,7 +8,6 @@ from typing import Any, TypeVar
 
 from django.utils.safestring import SafeString
 
-from registry.design.alerts.routes import WordMatching
 from registry.design.compatibility.effects import find_worst
 from registry.design.diff import Consequence, Verdict, assess
 from registry.design.record import DesignRecord
@@ -29,7 +28,6 @@ from registry.models import Environment
 from registry.models.contacts import Contact
 from registry.services.monitoring.promises.promise import Promise
 from registry.services.real_calls import withhold_praise
-from registry.services.word_matching import load_word_matching
 from registry.telemetry.estimates import Estimate
 
 Remark = TypeVar("Remark")
@@ -111,20 +109,16 @@ class DocumentView:
         return False
 
     @cached_property
-    def word_matching(self) -> WordMatching:
-        return load_word_matching(self.slug, self.record, self.before)
-
-    @cached_property
     def alert_rows(self) -> list[alert_coverage.AlertRow]:
-        return alert_coverage.list_rows(self.record, self.word_matching)
+        return alert_coverage.list_rows(self.record, self.slug)
 
     @cached_property
     def has_changed_alerts(self) -> bool:
-        return self.before is not None and alert_coverage.list_rows(self.before, self.word_matching) != self.alert_rows
+        return self.before is not None and alert_coverage.list_rows(self.before, self.slug) != self.alert_rows
 
     @cached_property
     def consequences(self) -> list[Consequence]:
-        return assess(self.before, self.record, matching=self.word_matching) if self.before else []
+        return assess(self.before, self.record, slug=self.slug) if self.before else []
 
     @cached_property
     def consequences_by_block(self) -> dict[str, list[Consequence]]:

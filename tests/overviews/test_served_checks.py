@@ -11,7 +11,7 @@ from console.problems import coverage
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.design.rules import house
-from registry.models import Compatibility, Integration, Notice, SurveyFinding
+from registry.models import Integration, Notice, SurveyFinding
 from registry.services.authoring import house_rules, rechecks, revisions, surveys
 from registry.services.catalog import entries
 from tests import landscape
@@ -58,19 +58,17 @@ def test_a_house_rule_fires_exactly_if_a_served_policy_breaks_it():
         assert bool(house.check(record, [rule])) == is_broken
 
 
-def test_a_wider_finding_is_a_hint_until_it_is_made_binding(draft, ada):
+def test_a_house_rule_binds_the_policy_of_an_environment(draft, ada):
     house_rules.save("few", FEW_RETRIES, by=ada)
     document = landscape.build_document()
     document["contracts"][0]["policy"]["environments"] = [{"environment": "production", "retry": {"max_retries": 6}}]
 
-    def check():
-        findings = revisions.check_record(draft, documents.parse(document))
-        return [(finding.severity, finding.path) for finding in findings if finding.code == "house/few"]
+    findings = revisions.check_record(draft, documents.parse(document))
 
     path = "contracts[payments-api].policy.environments[production].retry.max_retries"
-    assert check() == [("hint", path)]
-    Compatibility.objects.update_or_create(pk=1, defaults={"has_binding_wider_checks": True})
-    assert check() == [("error", path)]
+    assert [(finding.severity, finding.path) for finding in findings if finding.code == "house/few"] == [
+        ("error", path)
+    ]
 
 
 @pytest.mark.slow
@@ -91,7 +89,7 @@ def test_rules_see_an_older_version_while_it_is_live(monkeypatch, company, ada):
         assert set(SurveyFinding.objects.values_list("severity", flat=True)) == severities
         return severities, Integration.objects.with_finding("house/no-beta").count()
 
-    assert check() == ({"hint"}, 2)
+    assert check() == ({"warning"}, 2)
     company.promote("first")
     assert not read_rows(sign_in(ada).get("/problems/?source=tidy"), "unknown")
     monkeypatch.setattr(coverage, "SURVEY_TAKES", timedelta())

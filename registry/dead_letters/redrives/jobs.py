@@ -14,7 +14,7 @@ from registry.access import permissions
 from registry.dead_letters import destinations, ledger
 from registry.dead_letters.redrives import results, stored_selectors, targets
 from registry.dead_letters.redrives.plan import Plan, make_plans
-from registry.dead_letters.redrives.route import DEFAULT_RATE_PER_MINUTE, find_refusal, load_routes
+from registry.dead_letters.redrives.route import find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
@@ -87,7 +87,6 @@ def create_draft(
     reason: str,
     idempotency_key: str,
     rate_per_minute: int | None = None,
-    default_rate: int = DEFAULT_RATE_PER_MINUTE,
     override_reason: str = "",
     stop_percent: int = 10,
     destination: str = "",
@@ -123,7 +122,6 @@ def create_draft(
         list(dict.fromkeys([destination, *further_destinations])),
         by=by,
         rate_per_minute=rate_per_minute,
-        default_rate=default_rate,
         sends_envelopes=sends_envelopes,
         sends_forbidden=bool(override_reason),
         choices=choices,

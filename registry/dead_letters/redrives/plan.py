@@ -20,7 +20,7 @@ from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.readers import Audience
 from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import differences, messages, skipped_envelopes, targets
-from registry.dead_letters.redrives.route import DEFAULT_RATE_PER_MINUTE, Clause, Route, is_few, load_route
+from registry.dead_letters.redrives.route import Clause, Route, is_few, load_route
 from registry.dead_letters.redrives.selector import Selector, limit_duration
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
@@ -203,8 +203,7 @@ def make_plans(
         return plans
     routes = [load_route(source, plan.topic) for plan in ready_plans]
     sending, edited = sum(plan.sending for plan in ready_plans), sum(plan.edited for plan in ready_plans)
-    default_rate = options.get("default_rate", DEFAULT_RATE_PER_MINUTE)
-    rate = options.get("rate_per_minute") or min(route.choose_rate(sending, default_rate) for route in routes)
+    rate = options.get("rate_per_minute") or min(route.choose_rate(sending) for route in routes)
     reason = second_person.explain_for_redrive(routes, sending, edited, by=by)
     seconds = estimate_seconds(sending, rate)
     return [replace(plan, rate_per_minute=rate, expected_seconds=seconds, second_because=reason) for plan in plans]
@@ -216,7 +215,6 @@ def make_plan(
     *,
     by: Person,
     rate_per_minute: int | None = None,
-    default_rate: int = DEFAULT_RATE_PER_MINUTE,
     sends_forbidden: bool = False,
     sends_envelopes: bool = False,
     destination: str = "",
@@ -259,7 +257,7 @@ def make_plan(
     sender = messages.replace_topic(source, route.name, route.kind)
     common_differences = [Difference(text, sending) for text in differences.describe_common_differences(sender)]
     forbidden = _list_forbidden(failures)
-    rate = rate_per_minute or route.choose_rate(sending, default_rate)
+    rate = rate_per_minute or route.choose_rate(sending)
     grade = guarantees.get_redrive_guarantee(route)
     return Plan(
         broker=source.broker.slug,

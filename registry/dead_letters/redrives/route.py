@@ -32,7 +32,6 @@ ACTION_LABELS = {
     "skip_as_duplicate": "skip it as a duplicate",
     "escalate": "escalate",
 }
-RATE_OF_0_4_PER_MINUTE = 60
 SHARE_PERCENT = 50
 """The share of the contract's rate limit that a redrive uses by default. The rest is left for regular traffic."""
 DEFAULT_RATE_PER_MINUTE = 600
@@ -186,11 +185,11 @@ class Route:
         ]
         return min(limits, default=None)
 
-    def choose_rate(self, count: int, default_rate: int = DEFAULT_RATE_PER_MINUTE) -> int:
+    def choose_rate(self, count: int) -> int:
         """Return the default rate per minute for so many messages."""
         if self.limit:
             return max(1, self.limit[0] * SHARE_PERCENT // 100)
-        return AT_ONCE_PER_MINUTE if is_few(count) else default_rate
+        return AT_ONCE_PER_MINUTE if is_few(count) else DEFAULT_RATE_PER_MINUTE
 
     @property
     def rate_because(self) -> str:

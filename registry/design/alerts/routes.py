@@ -70,17 +70,6 @@ class Plan:
         return hashlib.sha256(ascii(traits).encode()).hexdigest()[:8]
 
 
-@dataclass(frozen=True, slots=True)
-class WordMatching:
-    """What decides, besides the record, which alerts the words of a route select."""
-
-    slug: str = ""
-    follows_0_4: bool = False
-
-    def plan(self, record: DesignRecord) -> Plan:
-        return plan_alerts(record, self.slug, follows_0_4=self.follows_0_4)
-
-
 def can_page_in(environment: AnyEnvironment, environments: Iterable[AnyEnvironment]) -> bool:
     """Only production may page through PagerDuty, unless no environment is marked as production."""
     return environment.is_production or not any(other.is_production for other in environments)
@@ -95,7 +84,7 @@ def format_receivers(receivers: Iterable[str]) -> str:
     return join_words(names) if names else "nobody"
 
 
-def plan_alerts(record: DesignRecord, slug: str, *, follows_0_4: bool = False) -> Plan:
+def plan_alerts(record: DesignRecord, slug: str) -> Plan:
     """Return the alerts and routes of an integration."""
     entries = list(list_alerts(record))
     active_alerts = tuple(entry for entry in entries if isinstance(entry, Alert))
@@ -107,7 +96,7 @@ def plan_alerts(record: DesignRecord, slug: str, *, follows_0_4: bool = False) -
             label = f"alert route {route.condition or 'without a condition'}"
             unrouted.append(Omission(label, "It needs a channel and a target that fits it."))
         else:
-            covered = select_alerts(route, active_alerts, slug, follows_0_4=follows_0_4)
+            covered = select_alerts(route, active_alerts, slug)
             if not covered:
                 reason = "It lists no alert of the record." if route.alerts else "The record has no such alert."
                 unrouted.append(Omission(f"alert route {route.condition or 'without a condition'}", reason))
@@ -117,17 +106,13 @@ def plan_alerts(record: DesignRecord, slug: str, *, follows_0_4: bool = False) -
     return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted))
 
 
-def select_alerts(
-    route: AlertRoute, candidates: Sequence[Alert], slug: str, *, follows_0_4: bool = False
-) -> tuple[Alert, ...]:
+def select_alerts(route: AlertRoute, candidates: Sequence[Alert], slug: str) -> tuple[Alert, ...]:
     if route.alerts:
         return tuple(alert for alert in candidates if alert.key in route.alerts)
-    return match_alerts(route.condition or "", candidates, slug, follows_0_4=follows_0_4)
+    return match_alerts(route.condition or "", candidates, slug)
 
 
-def match_alerts(
-    condition: str, candidates: Sequence[Alert], slug: str, *, follows_0_4: bool = False
-) -> tuple[Alert, ...]:
+def match_alerts(condition: str, candidates: Sequence[Alert], slug: str) -> tuple[Alert, ...]:
     """Return the alerts that the words name: by metric, or else by severity, or else all of them.
 
     Words that name a kind of alert which the record doesn't have cover nothing, unless they also name a severity.
@@ -141,7 +126,7 @@ def match_alerts(
     ]
     if not matches:
         matches = [alert for alert in candidates if alert.severity in words]
-    if not matches and not follows_0_4 and any(words & SIGNALS[name].words for name in UNMISTAKABLE_KINDS):
+    if not matches and any(words & SIGNALS[name].words for name in UNMISTAKABLE_KINDS):
         return ()
     return tuple(matches or candidates)
 

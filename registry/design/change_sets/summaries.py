@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from ..alerts.routes import WordMatching
 from ..diff import Change, Verdict, assess, compare
 from ..diff.wording import rewords_terms
 from ..fields.specs import Spec, get_specs
@@ -72,13 +71,11 @@ def find_largest_group(summaries: Mapping[int, Summary]) -> set[int]:
     return largest if len(largest) > len(second) else set()
 
 
-def summarize(
-    before: DesignRecord | None, after: DesignRecord, verdict: Verdict, matching: WordMatching | None = None
-) -> Summary:
+def summarize(before: DesignRecord | None, after: DesignRecord, verdict: Verdict, slug: str = "") -> Summary:
     old = before or DesignRecord()
     risks = [*verdict.breaking, *verdict.not_compared, *_iter_unmoved_urls(old, after)]
     if before:
-        consequences = assess(before, after, matching=matching)
+        consequences = assess(before, after, slug=slug)
         risks += [consequence.describe() for consequence in consequences if consequence.verdict == "worse"]
     if len(old.contracts) <= 1 and len(after.contracts) == 1:
         name = after.contracts[0].name

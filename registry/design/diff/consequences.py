@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable, Iterator
 
-from ..alerts.routes import WordMatching
 from ..compatibility import Effect
 from ..record import DesignRecord, pointers
 from .calls import Side, assess_new_contract, assess_policy
@@ -14,7 +13,7 @@ from .terms import assess_terms
 
 
 def assess(
-    old: DesignRecord | None, new: DesignRecord, effects: Iterable[Effect] = (), *, matching: WordMatching | None = None
+    old: DesignRecord | None, new: DesignRecord, effects: Iterable[Effect] = (), *, slug: str = ""
 ) -> list[Consequence]:
     """Return the effects as numbers with a rating, contracts first. `effects` are listed among them."""
     if old is None:
@@ -25,7 +24,7 @@ def assess(
         *assess_messages(old, new),
         *_assess_saga(old, new),
         *assess_levels(old, new),
-        *assess_alerts(old, new, matching or WordMatching()),
+        *assess_alerts(old, new, slug),
     ]
 
 

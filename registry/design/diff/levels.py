@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from ..alerts.routes import WordMatching, format_receivers
+from ..alerts.routes import format_receivers, plan_alerts
 from ..record import DesignRecord, base
 from ..record.durations import format_ms
 from ..record.monitoring import Metric
@@ -74,7 +74,7 @@ def _assess_signers(side: str, old: tuple[Party, ...], new: tuple[Party, ...]) -
             )
 
 
-def assess_alerts(old: DesignRecord, new: DesignRecord, matching: WordMatching) -> Iterator[Consequence]:
+def assess_alerts(old: DesignRecord, new: DesignRecord, slug: str) -> Iterator[Consequence]:
     """Yield the alerts that are raised earlier or later, and changes of their recipients."""
     matched, added, removed = partition(old.monitoring.metrics, new.monitoring.metrics)
     if added := [metric for metric in added if metric.threshold is not None]:
@@ -86,7 +86,7 @@ def assess_alerts(old: DesignRecord, new: DesignRecord, matching: WordMatching) 
     for before, after, step in matched:
         if before != after:
             yield from _assess_metric(before, after, f"monitoring.metrics{step}")
-    yield from _assess_routes(old, new, matching)
+    yield from _assess_routes(old, new, slug)
     yield from _assess_sampling(old, new)
 
 
@@ -134,9 +134,9 @@ def _format_condition(metric: Metric) -> str:
     return f"{metric.condition} {metric.threshold} {metric.unit or ''}".strip() if is_complete else "never"
 
 
-def _assess_routes(old: DesignRecord, new: DesignRecord, matching: WordMatching) -> Iterator[Consequence]:
+def _assess_routes(old: DesignRecord, new: DesignRecord, slug: str) -> Iterator[Consequence]:
     """Compare who gets each alert. Alerts with the same change share a sentence."""
-    old_plan, new_plan = matching.plan(old), matching.plan(new)
+    old_plan, new_plan = plan_alerts(old, slug), plan_alerts(new, slug)
     old_receivers = {alert.key: old_plan.list_receivers(alert) for alert in old_plan.alerts}
     for old_metric, new_metric, _ in partition(old.monitoring.metrics, new.monitoring.metrics)[0]:
         if new_metric.name and old_metric.name in old_receivers:

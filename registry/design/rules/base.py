@@ -50,10 +50,8 @@ class Catalog:
     requires_details: bool = True
     """Whether a complete record also states what the template has no blank for."""
     allows_open_details: bool = False
-    follows_0_4: bool = False
     handovers: frozenset[str] = frozenset()
     """Each as the system, the team that the record names, and the team that has its rights, with spaces between."""
-    has_binding_wider_checks: bool = False
     slug: str = ""
     """That of the record's integration, once it exists."""
     system_names: Mapping[str, str] = field(default_factory=dict, hash=False)

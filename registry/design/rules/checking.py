@@ -8,7 +8,6 @@ from ..definitions.schemas import limit_validation
 from ..record import DesignRecord, pointers
 from ..record.findings import Finding, Repair, Severity
 from . import house
-from .adjusting import release_0_4
 from .adjusting.answers import apply_answers
 from .adjusting.open_details import may_stay_open
 from .base import RULES, RULES_BY_PART, Catalog, Rule, iter_scopes
@@ -39,11 +38,8 @@ def check(record: DesignRecord, catalog: Catalog | None = None, *, reuses: bool 
             if RULES[finding.code].is_checklist or (catalog.allows_open_details and may_stay_open(finding, record)):
                 findings[index] = _move_to_checklist(finding)
     findings = list(apply_answers(findings, record))
-    if catalog and catalog.follows_0_4:
-        findings = [release_0_4.restore_finding(finding) for finding in findings]
     if catalog:
-        is_binding = catalog.has_binding_wider_checks
-        findings += house.check(record, catalog.house_rules, catalog.system_values, is_wider_binding=is_binding)
+        findings += house.check(record, catalog.house_rules, catalog.system_values)
     return sort_findings(record, findings)
 
 

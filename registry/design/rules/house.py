@@ -178,14 +178,8 @@ def _convert_error(error: ValidationError) -> InvalidRecord:
     return InvalidRecord([Problem(path, message, "Correct the rule.", first["loc"])])
 
 
-def check(
-    record: DesignRecord,
-    rules: Iterable[HouseRule],
-    systems: SystemValues | None = None,
-    *,
-    is_wider_binding: bool = False,
-) -> list[Finding]:
-    """What is only found in the policy of an environment or an operation is a hint, unless `is_wider_binding`."""
+def check(record: DesignRecord, rules: Iterable[HouseRule], systems: SystemValues | None = None) -> list[Finding]:
+    """A rule about a policy also applies to the policy of each environment and operation."""
     findings: list[Finding] = []
     variants: list[PolicyVariant] | None = None
     for rule in rules:
@@ -195,8 +189,7 @@ def check(
             continue
         if variants is None:
             variants = list_variants(record)
-        for finding in _check_variants(variants, rule, systems or {}, common):
-            findings.append(finding if is_wider_binding else replace(finding, severity=Severity.HINT))
+        findings += _check_variants(variants, rule, systems or {}, common)
     return list(dict.fromkeys(findings))
 
 

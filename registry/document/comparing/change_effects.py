@@ -109,7 +109,7 @@ def _pair_by_undoing(
     for change in candidates[:MAX_UNDONE]:
         if not unexplained:
             break
-        own_consequences = assess(_undo(change), view.record, matching=view.word_matching)
+        own_consequences = assess(_undo(change), view.record, slug=view.slug)
         aspects = {(own.about, own.what) for own in own_consequences if own.verdict == "worse"}
         explained = [consequence for consequence in unexplained if (consequence.about, consequence.what) in aspects]
         yield from ((change, consequence) for consequence in explained)

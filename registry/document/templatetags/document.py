@@ -172,7 +172,7 @@ def list_repeated_writes(view: DocumentView) -> list[tuple[Node, str]]:
 
 @register.simple_tag
 def list_route_choices(view: DocumentView) -> list[alert_coverage.RouteChoice]:
-    return alert_coverage.list_choices(view.root.descend(alert_coverage.ROUTES), view.word_matching)
+    return alert_coverage.list_choices(view.root.descend(alert_coverage.ROUTES), view.slug)
 
 
 @register.filter(name="body")

@@ -2,7 +2,7 @@
 
 from .aws_api_gateway import AWS_API_GATEWAY
 from .azure_api_management import AZURE_API_MANAGEMENT
-from .base import Dialect, Loss, Rendering, Settings, add_compatibility
+from .base import Dialect, Loss, Rendering, Settings
 from .dapr import DAPR
 from .dotnet import DOTNET
 from .envoy import ENVOY

@@ -121,8 +121,6 @@ class Contract:
     """The operations that the dialect has written, by name."""
     shadowed: "list[Contract]" = field(default_factory=list)
     """The contracts whose calls get this one's settings, because the dialect can't tell them apart."""
-    follows_0_4: bool = False
-    """Whether the user's code expects retries under the contract's own name."""
 
     @property
     def pointer(self) -> str:
@@ -448,15 +446,10 @@ def _describe_setting(name: str, value: Any) -> str:
     return text if " per " in text else f"{labels.format_field(name).lower()} {text}"
 
 
-def add_compatibility(settings: Settings, *, follows_0_4: bool) -> dict[str, Any]:
-    """Return the settings with the installation's switch, which only dialects read."""
-    return {**settings, "follows_0_4": follows_0_4}
-
-
 def list_contracts(settings: Settings) -> list[Contract]:
     """Return the contracts of an integration's settings, sorted by name."""
     return [
-        Contract(name, contract_settings, follows_0_4=settings.get("follows_0_4", False))
+        Contract(name, contract_settings)
         for name, contract_settings in sorted((settings.get("contracts") or {}).items())
     ]
 

@@ -153,8 +153,8 @@ def stop_retries(contract: Contract, reason: str) -> None:
 def name_policies(contracts: Iterable[Contract]) -> dict[str, Contract]:
     """Return the policies of a library that never sees the request, by the name under which the user's code picks them.
 
-    If the design forbids some repeats, the contract's own name has no retries, unless `keeps_retries` says so. No
-    contract's name has an underscore.
+    If the design forbids some repeats, the contract's own name has no retries. No contract's name has an
+    underscore.
     """
     policies = {}
     for contract in contracts:
@@ -166,11 +166,7 @@ def name_policies(contracts: Iterable[Contract]) -> dict[str, Contract]:
             continue
         note_unchecked_key(contract)
         name = f"{contract.name}_repeatable"
-        if is_restricted and keeps_retries(contract):
-            policies[name] = contract
-            instead = f"{contract.name} retries every call that you pass to it, for compatibility with 0.4.0."
-            contract.assume("idempotent", instead, describe_prohibition(contract))
-        elif is_restricted:
+        if is_restricted:
             policies |= {contract.name: contract.copy_without_retries(), name: contract}
             instead = (
                 f"{contract.name} makes no retries. Use the separate policy {name} for calls that may be repeated."
@@ -179,20 +175,6 @@ def name_policies(contracts: Iterable[Contract]) -> dict[str, Contract]:
         elif read_repeats(contract).never:
             contract.assume("idempotent", "Retries every call that you pass to it.", describe_prohibition(contract))
     return policies
-
-
-def keeps_retries(contract: Contract) -> bool:
-    """Whether the contract's own name retries as in 0.4.0. It never does if a forbidden write has no key."""
-    if not contract.follows_0_4 or not contract.peek("retry.max_retries") or contract.peek("idempotent") is False:
-        return False
-    safe_methods = (*IDEMPOTENT_METHODS, *read_repeats(contract).with_key)
-    for operation in list_forbidden(contract):
-        method = operation.get("method", "POST")
-        if method in READS or operation.get("idempotent"):
-            continue
-        if operation.get("idempotent") is False or method not in safe_methods:
-            return False
-    return True
 
 
 def describe_prohibition(contract: Contract) -> str:

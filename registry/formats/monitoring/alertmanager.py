@@ -105,7 +105,7 @@ class SharedOutages:
 
     def add(self, variants: list[Variant], child_routes: list[dict[str, Any]]) -> None:
         subject, plan = variants[0].subject, variants[0].plan
-        if subject.follows_0_4 or len(subject.providers) != 1:
+        if len(subject.providers) != 1:
             return
         grouped = {child["receiver"]: child for child in child_routes if "group_by" in child}
         arriving = list(plan.alerts)
@@ -147,15 +147,13 @@ class SharedOutages:
             yield shared_route
 
 
-def _match_own_alerts(subject: Subject, names: set[str]) -> list[str]:
+def _match_own_alerts(names: set[str]) -> list[str]:
     """Other people's alerts have a label `integration` too. A route that matched them would take them from the root."""
-    if subject.follows_0_4:
-        return []
     return [_match_one_of("alertname", ALWAYS_MATCHED | names), 'metric=~".+"']
 
 
 def match_integration(subject: Subject, names: set[str]) -> list[str]:
-    return [f'integration="{subject.slug}"', *_match_own_alerts(subject, names)]
+    return [f'integration="{subject.slug}"', *_match_own_alerts(names)]
 
 
 def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool = True) -> Configuration:
@@ -171,7 +169,7 @@ def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool 
         for variant in variants:
             comments += (format_comment(f"{subject.slug}: {left_out}") for left_out in variant.plan.unrouted)
             for route in variant.plan.routes:
-                receivers[route.receiver] = _build_receiver(route, subject, has_shared_secret=has_shared_secret)
+                receivers[route.receiver] = _build_receiver(route, has_shared_secret=has_shared_secret)
         main = variants[0]
         own_names = {alert.name for variant in variants for alert in variant.alerts}
         alert_names |= own_names
@@ -216,7 +214,7 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
     configuration = build_configuration(itertools.chain([first], remaining))
     yield from configuration.comments
     route = {
-        "matchers": ['integration!=""', *_match_own_alerts(first, configuration.alert_names)],
+        "matchers": ['integration!=""', *_match_own_alerts(configuration.alert_names)],
         "receiver": UNROUTED,
         "group_by": GROUP_BY,
         "continue": True,
@@ -277,7 +275,7 @@ def _match_one_of(label: str, values: Iterable[str]) -> str:
     return f'{label}=~"{"|".join(sorted(set(values)))}"'
 
 
-def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) -> dict[str, Any]:
+def _build_receiver(route: Route, *, has_shared_secret: bool) -> dict[str, Any]:
     configs: list[dict[str, Any]]
     if route.channel == "pagerduty":
         configs = [{"routing_key_file": get_secret_path(route), "severity": URGENCY, "description": SUMMARIES}]
@@ -285,9 +283,7 @@ def _build_receiver(route: Route, subject: Subject, *, has_shared_secret: bool) 
     elif route.channel == "slack":
         configs = _list_slack_configs(route, has_shared_secret=has_shared_secret)
     elif route.channel == "email":
-        configs = [{"to": escape_template(route.target)}]
-        if not subject.follows_0_4:
-            configs[0] |= {"headers": {"Subject": HEADLINE}, "text": TEXT, "html": ""}
+        configs = [{"to": escape_template(route.target), "headers": {"Subject": HEADLINE}, "text": TEXT, "html": ""}]
     else:
         configs = [{"url_file": get_secret_path(route)}]
     return {

@@ -50,8 +50,6 @@ class Subject:
     has_registry_receiver: bool = False
     """Whether the Operator's resource also sends its alerts to the registry."""
     observed: tuple[ObservedCalls, ...] = ()
-    follows_0_4: bool = False
-    """Whether its routes and e-mails are those of release 0.4.0."""
     served: tuple[ServedVersion, ...] = ()
     environment_matchers: tuple[str, ...] = ()
     """Limit all selectors to the environments that have this version."""
@@ -111,4 +109,4 @@ def match_none_of(label: str, slugs: Iterable[str]) -> str:
 
 
 def build_plan(subject: Subject) -> Plan:
-    return plan_alerts(subject.record, subject.slug, follows_0_4=subject.follows_0_4)
+    return plan_alerts(subject.record, subject.slug)

@@ -333,7 +333,7 @@ class Review(models.Model):
     has_open_enums = models.BooleanField(default=False, db_default=False)
     """Whether new values of an enum were harmless when the round was submitted."""
     accepts_extended_examples = models.BooleanField(null=True)
-    """Whether a field added to a response's example was harmless. None if there was none, or in an older review."""
+    """Whether a field added to a response's example was harmless. Only reviews of earlier releases have True."""
     documentation_keywords = models.JSONField(default=list, db_default=[])
     """The changed extensions and options that were marked as documentation when the round was submitted."""
     describes_observed_calls = models.BooleanField(default=False, db_default=False)

@@ -23,7 +23,7 @@ from registry.design.rules import (
     collect_facts,
 )
 from registry.design.rules.across.chains import MAX_CHAIN_LENGTH
-from registry.models import Compatibility, IndexedContract, IndexedEvent, IndexedTopic, Revision
+from registry.models import IndexedContract, IndexedEvent, IndexedTopic, Revision
 from registry.services.authoring import older_versions
 
 MAX_REACHED = 1_500
@@ -99,13 +99,12 @@ def list_findings(revision: Revision, record: DesignRecord) -> list[Finding]:
     own_facts = collect_facts(record, Owner(revision.integration.slug, revision.version, revision.state))
     in_force, *with_older = load_landscapes(own_facts)
     findings = check_across(in_force, own_facts, record)
-    is_binding = bool(with_older) and Compatibility.are_wider_checks_binding()
     for landscape in with_older:
         positions = {finding.key: position for position, finding in enumerate(findings)}
         for finding in check_across(landscape, own_facts, record):
             position = positions.get(finding.key)
             if position is None:
-                findings.append(older_versions.rate(finding, is_binding=is_binding))
+                findings.append(older_versions.explain(finding))
             else:
                 findings[position] = older_versions.join(findings[position], finding)
     return findings

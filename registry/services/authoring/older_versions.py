@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from registry.design.record.findings import Finding, Severity
+from registry.design.record.findings import Finding
 from registry.design.rules import Owner
 from registry.models import Revision
 
@@ -33,12 +33,9 @@ def list_combinations(owners: Iterable[Owner]) -> list[set[VersionKey]]:
     return combinations
 
 
-def rate(finding: Finding, *, is_binding: bool) -> Finding:
+def explain(finding: Finding) -> Finding:
     """Return a finding that only an older version causes, as it is reported."""
-    explained = replace(finding, message=f"{LEAD_IN} {finding.message}")
-    if is_binding:
-        return explained
-    return replace(explained, severity=Severity.HINT)
+    return replace(finding, message=f"{LEAD_IN} {finding.message}")
 
 
 def join(finding: Finding, older: Finding) -> Finding:

@@ -11,7 +11,7 @@ from registry.design.rules import house
 from registry.formats import importers
 from registry.formats.importers.reading.folders import get_stem
 from registry.formats.importers.record_files import RecordFile, read_house_rules, read_record
-from registry.models import Compatibility, Event, Integration, Person, Revision
+from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import requirements
 from registry.services.accounts import machines
@@ -162,8 +162,7 @@ def _compare(step: Step, record: DesignRecord, request: PlanRequest) -> None:
 
 def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
     revision = step.revision
-    is_binding = bool(rules) and Compatibility.are_wider_checks_binding()
-    house_findings = house.check(file.record, rules, is_wider_binding=is_binding)
+    house_findings = house.check(file.record, rules)
     findings = list(dict.fromkeys([*revisions.check_record(revision, file.record), *house_findings]))
     step.findings = sorted(((file.find_line(finding.path), finding) for finding in findings), key=lambda pair: pair[0])
     last_justifications = {}

@@ -20,7 +20,6 @@ CATALOG_EVENTS = (
     *("system.added", "team.added", "environment.added", "system.deleted", "team.deleted", "environment.deleted"),
     *("system.changed", "house_rule.added", "house_rule.changed", "house_rule.deleted"),
     *("custom_field.added", "custom_field.changed", "custom_field.deleted", "organisation.rules_changed"),
-    "organisation.compatibility_changed",
 )
 
 

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.design.record.findings import Severity
 from registry.design.rules import CrossFinding, survey
-from registry.models import Compatibility, Integration, LivePeriod, Survey, SurveyFinding
+from registry.models import Integration, LivePeriod, Survey, SurveyFinding
 from registry.services.authoring import across, older_versions, rechecks
 
 MAX_UNSURVEYED = timedelta(minutes=15)
@@ -51,13 +51,12 @@ def _list_findings() -> list[CrossFinding]:
     facts_by_key = {older_versions.get_key(facts.owner): facts for facts in across.load_all_facts()}
     in_force, *with_older = older_versions.list_combinations(facts.owner for facts in facts_by_key.values())
     findings = survey(facts for key, facts in facts_by_key.items() if key in in_force)
-    is_binding = bool(with_older) and Compatibility.are_wider_checks_binding()
     for keys in with_older:
         positions = {(entry.slug, entry.finding.key): position for position, entry in enumerate(findings)}
         for entry in survey(facts for key, facts in facts_by_key.items() if key in keys):
             position = positions.get((entry.slug, entry.finding.key))
             if position is None:
-                findings.append(replace(entry, finding=older_versions.rate(entry.finding, is_binding=is_binding)))
+                findings.append(replace(entry, finding=older_versions.explain(entry.finding)))
             else:
                 reported = findings[position]
                 findings[position] = replace(reported, finding=older_versions.join(reported.finding, entry.finding))

@@ -16,7 +16,7 @@ from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import updates
 from registry.formats.importers.descriptions.graphql import list_ticks
-from registry.models import Compatibility, Description, Organisation, Review, Revision, Version, to_version
+from registry.models import Description, Organisation, Review, Revision, Version, to_version
 from registry.services.authoring import comparisons
 
 __all__ = [
@@ -84,18 +84,12 @@ def apply_own_rules(verdict: Verdict, version: Version | None = None) -> Verdict
             "revision", "has_open_enums", "documentation_keywords", "accepts_extended_examples"
         )
         review = reviews.order_by("round").last()
-    if verdict.has_extended_examples and _accepts_extended_examples(review):
+    if verdict.has_extended_examples and review and review.accepts_extended_examples:
         verdict = verdict.accept_extended_examples()
     rules = review or Organisation.objects.first() or Organisation()
     if verdict.has_new_values and rules.has_open_enums:
         verdict = verdict.open_enums()
     return verdict.accept_documentation(rules.documentation_keywords)
-
-
-def _accepts_extended_examples(review: Review | None) -> bool:
-    if review is None or review.accepts_extended_examples is None:
-        return Compatibility.is_on()
-    return review.accepts_extended_examples
 
 
 def judge_import(

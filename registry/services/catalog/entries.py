@@ -17,7 +17,6 @@ from registry.design.record.system_names import collect_spellings
 from registry.design.rules import Catalog
 from registry.models import (
     AttachedFile,
-    Compatibility,
     CustomField,
     Environment,
     Handover,
@@ -325,12 +324,10 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
     checklist = Organisation.objects.filter(requires_completeness=False).values_list("name", Value("checklist"))
     only_blanks = Organisation.objects.filter(requires_details=False).values_list("name", Value("only_blanks"))
     open_details = Organisation.objects.filter(allows_open_details=True).values_list(Value(""), Value("open_details"))
-    old_behaviour = Compatibility.objects.filter(follows_0_4=True).values_list(Value(""), Value("0.4.0"))
-    binding = Compatibility.objects.filter(has_binding_wider_checks=True).values_list(Value(""), Value("binding"))
     handover = Concat("system_slug", Value(" "), "named_team_slug", Value(" "), "team_slug")
     handovers = Handover.objects.filter(integration=integration_id).values_list(handover, Value("handover"))
     slugs = Integration.objects.filter(pk=integration_id or 0).order_by().values_list("slug", Value("integration"))
-    switches = (checklist, only_blanks, open_details, old_behaviour, binding)
+    switches = (checklist, only_blanks, open_details)
     names = list(team_names.union(environment_names, field_subjects, handovers, slugs, *switches))
     has_fields = (CustomField.Subject.INTEGRATION.value, "field") in names
     digests = [attachment.sha256 for attachment in record.attachments if attachment.sha256]
@@ -345,8 +342,6 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
         requires_completeness=all(noun != "checklist" for _, noun in names),
         requires_details=all(noun != "only_blanks" for _, noun in names),
         allows_open_details=("", "open_details") in names,
-        follows_0_4=("", "0.4.0") in names,
-        has_binding_wider_checks=("", "binding") in names,
         handovers=frozenset(name for name, noun in names if noun == "handover"),
         slug=next((slug for slug, noun in names if noun == "integration"), ""),
         house_rules=tuple(rule.parse() for rule in HouseRule.objects.all()),

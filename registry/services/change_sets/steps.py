@@ -19,7 +19,6 @@ from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
 from registry.services.requirements import Submission
 from registry.services.review import grouping, reviews, submitting
-from registry.services.word_matching import load_word_matching
 from registry.support.errors import Conflict
 
 
@@ -142,9 +141,8 @@ def _check(entry: ChangeSetEntry, revision: Revision, record: DesignRecord, by: 
     if record == base.record:
         entry.preview["is_done"] = True
         raise DoesNotFit("It has these values already.")
-    matching = load_word_matching(integration.slug, base.record, record)
     verdict = verdicts.judge_draft(base, revision, record)
-    summary = summarize(base.record, record, verdict, matching)
+    summary = summarize(base.record, record, verdict, integration.slug)
     if summary.has_files:
         raise DoesNotFit("Its attachments or API descriptions change. Submit it on its own.")
     entry.summary = asdict(summary)

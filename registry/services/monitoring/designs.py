@@ -23,7 +23,6 @@ from registry.formats import monitoring
 from registry.formats.monitoring import MonitoredEnvironment, Subject
 from registry.formats.monitoring.subject import ObservedCalls, ServedVersion
 from registry.models import (
-    Compatibility,
     Environment,
     Integration,
     LivePeriod,
@@ -65,7 +64,6 @@ def compute_fingerprint(slug: str = "", environment: str = "", *, with_retired: 
         load_environments(),
         environment,
         rows,
-        Compatibility.is_on(),
         load_observed(slug, environment),
     )
     return hashlib.sha256(repr(inputs).encode()).hexdigest()
@@ -86,7 +84,7 @@ def load_subjects(integration_ids: Iterable[int]) -> dict[str, Subject]:
 
 def build_live_subjects(releases: Iterable[Release]) -> dict[int, Subject]:
     """Return what is live with each release, by its integration's key. Unlike `load_subjects`, it reads no record."""
-    environments, follows_0_4 = load_environments(), Compatibility.is_on()
+    environments = load_environments()
     subjects = {}
     for release in releases:
         served: tuple[ServedVersion, ...] = ()
@@ -94,7 +92,7 @@ def build_live_subjects(releases: Iterable[Release]) -> dict[int, Subject]:
             canary = release.rollout.revision
             served = (ServedVersion(release.environment.slug, canary.version, canary.record, is_rolled_out=True),)
         names = release.integration.slug, release.integration.name, release.revision.version
-        subject = Subject(*names, release.revision.record, environments, "", follows_0_4=follows_0_4, served=served)
+        subject = Subject(*names, release.revision.record, environments, "", served=served)
         subjects[release.integration_id] = subject
     return subjects
 
@@ -107,7 +105,6 @@ def iter_alerting_metrics() -> Iterator[tuple[str, str]]:
 
 def _read_subjects(revisions: Any, *, is_streamed: bool = True) -> Iterator[Subject]:
     environments = load_environments()
-    follows_0_4 = Compatibility.is_on()
     url = settings.PUBLIC_URL.rstrip("/")
     unused = Cast(Value(UNUSED, output_field=_NAMES), _NAMES)
     used = Func("document", unused, template="(%(expressions)s)", arg_joiner=" - ", output_field=JSONField())
@@ -123,7 +120,7 @@ def _read_subjects(revisions: Any, *, is_streamed: bool = True) -> Iterator[Subj
             record = DesignRecord.model_validate(document)
             served += (ServedVersion(place, version, record, place in row.rolled_out_in) for place in row.served_in)
         # The last version is the newest approved one.
-        yield Subject(slug, name, version, record, environments, url, follows_0_4=follows_0_4, served=tuple(served))
+        yield Subject(slug, name, version, record, environments, url, served=tuple(served))
 
 
 def load_observed(slug: str, environment: str) -> dict[str, list[ObservedCalls]]:

@@ -14,7 +14,6 @@ from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
 from registry.services import briefings
 from registry.services.signers import get_signed_ids, list_deputies, list_signers
-from registry.services.word_matching import load_word_matching
 
 MAX_LINES = 15
 MAX_RISKS = 5
@@ -46,8 +45,7 @@ def summarize_review(review: Review, verdict: Verdict | None = None) -> Summary:
     base = review.integration.in_force
     if base is None:
         return Summary(is_first_version=True)
-    matching = load_word_matching(review.integration.slug, base.record, review.record)
-    summary = summarize(base.record, review.record, verdict or Verdict(), matching)
+    summary = summarize(base.record, review.record, verdict or Verdict(), review.integration.slug)
     if review.is_breaking:
         return replace(summary, verdict="breaking")
     if review.is_fully_compared is False:

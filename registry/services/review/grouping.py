@@ -21,7 +21,6 @@ from registry.services.authoring import descriptions, verdicts
 from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.traffic import Traffic, load_traffic
 from registry.services.validation import clean_line, mask_and_advise
-from registry.services.word_matching import load_word_matching
 
 
 @transaction.atomic
@@ -58,7 +57,7 @@ def attach(entry: ChangeSetEntry, review: Review) -> None:
 
 def describe_consequences(base: Revision, record: DesignRecord, slug: str) -> Preview:
     """Return what a single review says beside its warnings."""
-    consequences = assess(base.record, record, matching=load_word_matching(slug, base.record, record))
+    consequences = assess(base.record, record, slug=slug)
     others = [consequence.describe() for consequence in consequences if consequence.verdict != "worse"]
     for name, sentences in repeated_writes.list_new_sentences(base.record, record).items():
         others.append(f"{name}: Are writes idempotent? {sentences}")

@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry.access import permissions, scoping
 from registry.design.diff import compare
 from registry.design.record.findings import Finding, Severity
-from registry.models import Compatibility, Person, Review, Revision
+from registry.models import Person, Review, Revision
 from registry.services import locks, requirements
 from registry.services.accounts import machines
 from registry.services.audit import events
@@ -121,7 +121,6 @@ def _measure_change(base: Revision | None, revision: Revision, verdict: verdicts
         "changed_fields": sum(change.kind != "reformatted" for change in changes),
         "is_breaking": bool(verdict.breaking),
         "is_fully_compared": not verdict.not_compared,
-        "accepts_extended_examples": Compatibility.is_on() if verdict.has_extended_examples else None,
         "has_open_enums": verdict.has_open_enums,
         "documentation_keywords": verdict.documentation_keywords,
     }

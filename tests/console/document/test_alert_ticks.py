@@ -4,7 +4,6 @@ import pytest
 
 from console.comparisons.comparison import Comparison
 from registry.design.record import documents
-from registry.models import Compatibility
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text, store
 from tests.registry.formats.monitoring.subjects import BREAKER, ERRORS
@@ -85,11 +84,9 @@ def test_outdated_ticks_are_refused(client):
     assert load_keys() == (BREAKER["name"],)
 
 
-def test_words_are_read_with_the_slug_and_the_switch_of_the_files(client, ann):
+def test_words_are_read_with_the_slug_as_in_the_files(client, ann):
     store(build_document([ERRORS | {"name": "payments_declined"}], condition="Lag of payments"), ann)
     assert list_routed(client) == []
-    Compatibility.objects.update_or_create(pk=1, defaults={"follows_0_4": True})
-    assert len(list_routed(client)) == 5
 
 
 def test_each_further_metric_is_added_once(client):

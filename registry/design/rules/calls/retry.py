@@ -112,10 +112,7 @@ def check_waits_grow(scope: Scope[Backoff]) -> MergedResults:
             f"The maximum delay of {format_ms(retry.max_delay_ms)} shortens the wait of {format_ms(longest_listed)}."
         )
         repair = set_time("the maximum delay", "max_delay_ms", longest_listed)
-        severity = Severity.WARNING
-        if scope.catalog and scope.catalog.follows_0_4:
-            severity = Severity.HINT
-        yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay.", severity, repair
+        yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay.", repair
     if retry.max_delay_ms is not None and retry.base_delay_ms is not None and retry.max_delay_ms < retry.base_delay_ms:
         message = (
             f"The maximum delay is {format_ms(retry.max_delay_ms)}, "

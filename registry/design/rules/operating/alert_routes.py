@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from ...alerts.listing import Alert, label_by_key
 from ...alerts.proposals import find_misquoted, propose_alerts
-from ...alerts.routes import WordMatching, select_alerts, split_words
+from ...alerts.routes import plan_alerts, select_alerts, split_words
 from ...alerts.signals import SYNTHETIC_CHECK, find_signal
 from ...quantities.plurals import format_count, join_words
 from ...record import pointers
@@ -27,20 +27,20 @@ def check_alert_route_misleading(scope: Scope[Monitoring]) -> RuleResults:
 
     Tick the route's alerts. To change when an alert fires, change its metric.
     """
-    matching = _get_matching(scope)
-    alerts = matching.plan(scope.record).alerts
+    slug = _get_slug(scope)
+    alerts = plan_alerts(scope.record, slug).alerts
     for path, route in _list_routes(scope.part):
         if route.alerts or not route.condition or not route.channel or _awaits_threshold(route.condition, scope.part):
             continue
-        covered = select_alerts(route, alerts, matching.slug, follows_0_4=matching.follows_0_4)
-        meant = propose_alerts(route.condition, alerts, matching.slug)
+        covered = select_alerts(route, alerts, slug)
+        meant = propose_alerts(route.condition, alerts, slug)
         sentences = _describe_differences(covered, meant)
         keys = list(label_by_key(meant))
         label = f"List {_name_alerts(meant)}" if len(keys) <= 1 else f"List the {len(keys)} alerts that it names"
         if not keys:
             label = "Send nothing by this route"
         repair = set_value(label, f"{path}.alerts", keys or [NO_ALERTS])
-        if meant and (misquoted := find_misquoted(route.condition, alerts, matching.slug)):
+        if meant and (misquoted := find_misquoted(route.condition, alerts, slug)):
             sentences.insert(0, f"Numbers in a route are ignored. The alert is “{misquoted.label}”.")
             wording = (f"{path}.condition", _write_condition(meant))
             repair = Repair(f"{label}, and reword the route", (*repair.values, wording))
@@ -80,7 +80,7 @@ def check_listed_alert_unknown(scope: Scope[Monitoring]) -> RuleResults:
 
     Tick the route's alerts again, or complete the metric.
     """
-    keys = label_by_key(_get_matching(scope).plan(scope.record).alerts)
+    keys = label_by_key(plan_alerts(scope.record, _get_slug(scope)).alerts)
     for path, route in _list_routes(scope.part):
         unknown = [f"“{key}”" for key in route.alerts if key not in keys]
         if unknown and route.alerts != (NO_ALERTS,):
@@ -104,7 +104,7 @@ def check_alert_for_nobody(scope: Scope[Monitoring]) -> RuleResults:
         return
     if any(metric.condition and metric.threshold is None for metric in scope.part.metrics):
         return
-    plan = _get_matching(scope).plan(scope.record)
+    plan = plan_alerts(scope.record, _get_slug(scope))
     unrouted = [alert for alert in plan.alerts if not plan.list_receivers(alert)]
     # Every record has these alerts, whether or not its authors want them.
     if not plan.routes or all(alert.is_about_budget or alert.signal is SYNTHETIC_CHECK for alert in unrouted):
@@ -122,8 +122,8 @@ def check_alert_for_nobody(scope: Scope[Monitoring]) -> RuleResults:
     yield "alert_routes", f"Nobody gets {_name_alerts(unrouted)}.", "Add a route, or tick each route's alerts.", repair
 
 
-def _get_matching(scope: Scope[Monitoring]) -> WordMatching:
-    return WordMatching(scope.catalog.slug, scope.catalog.follows_0_4) if scope.catalog else WordMatching()
+def _get_slug(scope: Scope[Monitoring]) -> str:
+    return scope.catalog.slug if scope.catalog else ""
 
 
 def _list_routes(monitoring: Monitoring) -> list[tuple[str, AlertRoute]]:

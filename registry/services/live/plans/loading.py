@@ -9,12 +9,11 @@ from dataclasses import replace
 from datetime import datetime
 from typing import TypeVar
 
-from django.db.models import Exists, F, QuerySet
+from django.db.models import F, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
 from registry.models import (
-    Compatibility,
     Environment,
     InstanceReport,
     Integration,
@@ -62,9 +61,7 @@ def load_state(integration: Integration) -> State:
 
 
 def load_states(integrations: Sequence[Integration]) -> list[State]:
-    rows = Environment.objects.annotate(follows_0_4=Exists(Compatibility.objects.filter(follows_0_4=True)))
-    environments = {environment.pk: environment for environment in rows}
-    follows_0_4 = any(vars(environment)["follows_0_4"] for environment in environments.values())
+    environments = Environment.objects.in_bulk()
     approved = {integration.pk: integration for integration in integrations if integration.in_force_id}
     histories = load_histories(list(approved))
     in_force = [history.last for history in histories.values()]
@@ -110,7 +107,7 @@ def load_states(integrations: Sequence[Integration]) -> list[State]:
             rollbacks=history.list_rollbacks(revisions),
         )
 
-    return [State(owner, {key: build((owner.pk, key)) for key in environments}, follows_0_4) for owner in integrations]
+    return [State(owner, {key: build((owner.pk, key)) for key in environments}) for owner in integrations]
 
 
 def _index(rows: QuerySet[Work], owner: str) -> dict[Key, Work]:

@@ -292,9 +292,7 @@ def _describe_alerts(plan: Plan) -> Iterator[Note]:
         return
     state, environment = plan.state, plan.environment
     can_page = can_page_in(environment, [other.environment for other in state.environments.values()])
-    before, after = (
-        plan_alerts(revision.record, state.integration.slug, follows_0_4=state.follows_0_4) for revision in (old, new)
-    )
+    before, after = (plan_alerts(revision.record, state.integration.slug) for revision in (old, new))
     changes = list(list_alert_changes(before, after, environment.slug, can_page=can_page))
     if not changes:
         return

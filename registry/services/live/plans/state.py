@@ -57,7 +57,6 @@ class State:
     integration: Integration
     environments: Mapping[int, EnvironmentState]
     """The state of each environment, by its key."""
-    follows_0_4: bool = False
 
     def iter_earlier(self, environment: Environment) -> Iterator[EnvironmentState]:
         """Yield the environment from which this one is promoted, then the one before that, and so on."""

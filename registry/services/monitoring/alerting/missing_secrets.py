@@ -26,7 +26,7 @@ def _list_signed_receivers(plan: Plan) -> list[str]:
     assert plan.revision is not None
     state, environment = plan.state, plan.environment
     can_page = can_page_in(environment, [other.environment for other in state.environments.values()])
-    alert_plan = plan_alerts(plan.revision.record, state.integration.slug, follows_0_4=state.follows_0_4)
+    alert_plan = plan_alerts(plan.revision.record, state.integration.slug)
     receivers: set[str] = set()
     for alert in alert_plan.alerts:
         if alert.applies_in(environment.slug):

@@ -119,12 +119,11 @@ def test_templates_of_users_do_not_run(rendering: Any) -> None:
         assert [line for line in run if "receiver: " not in line and "- name: " not in line] == []
 
 
-@pytest.mark.parametrize(("follows_0_4", "further_fields"), [(True, set()), (False, {"headers", "text", "html"})])
-def test_emails_of_0_4_have_the_default_subject_and_body(follows_0_4: bool, further_fields: set[str]) -> None:
+def test_emails_have_their_own_subject_and_body() -> None:
     route = {"condition": "Errors", "channel": "email", "target": "ops@example.com"}
     subject = build_subject(sla={"error_rate_percent": "1"}, monitoring={"alert_routes": [route]})
-    [email] = build_configuration([replace(subject, follows_0_4=follows_0_4)]).receivers[0]["email_configs"]
-    assert set(email) == {"to", "send_resolved", *further_fields}
+    [email] = build_configuration([subject]).receivers[0]["email_configs"]
+    assert set(email) == {"to", "send_resolved", "headers", "text", "html"}
 
 
 @pytest.mark.parametrize(("condition", "route_count"), [("Latency", 0), ("High latency", 1), ("Low latency", 0)])

@@ -1,0 +1,69 @@
+"""The options `guess_sides` and `base_urls`, and their defaults."""
+
+import itertools
+import json
+
+import pytest
+from integration_registry.__main__ import main
+
+from registry.models import Integration, Review
+from registry.services.accounts import tokens
+from registry.services.authoring import landscape_imports, verdicts
+from tests import landscape
+
+SHEET = "From,To,Via\nKiosk,Ledger,Kafka\nDepot,Ledger,SFTP\nKiosk,Depot,REST\nBank,Depot,EDIFACT\n"
+SLUG = "orders-to-payments"
+MOVED = json.dumps(landscape.build_document()).replace("payments.example.com/v1", "payments.example.com/v2")
+
+
+@pytest.mark.parametrize(
+    ("query", "sides"),
+    [
+        ("", "kiosk → ledger"),
+        ("guess_sides=true", "ledger → kiosk · asynchronous"),
+        ("guess_sides=false", "kiosk → ledger"),
+    ],
+)
+def test_the_option_decides_the_sides(ann, client_for, query, sides):
+    plan = client_for(ann).post(f"/api/v1/import/landscape?{query}", SHEET, "text/csv").json()
+    assert plan["integrations"][0]["detail"] == sides
+
+
+@pytest.mark.parametrize(
+    ("first", "second"), list(itertools.permutations([{}, {"guesses_sides": True}, {"answers": {}}], 2)), ids=str
+)
+def test_a_longer_sheet_that_is_read_another_way_only_adds_its_new_row(ann, first, second):
+    landscape_imports.apply(landscape_imports.build_plan(SHEET.encode(), "a.csv", by=ann, **first), by=ann)
+    plan = landscape_imports.build_plan(f"{SHEET}Bank,Kiosk,Kafka\n".encode(), "a.csv", by=ann, **second)
+    assert [row.action for row in plan.integrations] == ["exists", "exists", "exists", "exists", "create"]
+
+
+@pytest.mark.slow
+def test_the_option_judges_a_base_url_but_not_in_a_review(approved, ann, client_for):
+    client = client_for(ann)
+    expected_verdicts = {None: "harmless", "compare": "breaking", "ignore": "harmless"}
+
+    def post(command, **options):
+        body = json.dumps({"files": {f"{SLUG}.json": MOVED}, **options})
+        return client.post(f"/api/v1/{command}", body, content_type="application/json").json()
+
+    for choice, verdict in expected_verdicts.items():
+        [step] = post("plan", base_urls=choice)["items"]
+        assert (step["verdict"], step["difference"]["verdict"]) == (verdict, verdict)
+    post("apply", submit=True, change_note="Moved", base_urls="compare")
+    for choice, verdict in expected_verdicts.items():
+        query = f"?base_urls={choice}" if choice else ""
+        assert client.get(f"/api/v1/integrations/{SLUG}/diff{query}").json()["verdict"] == verdict
+
+    review = Review.objects.open().get()
+    assert verdicts.judge_draft(Integration.objects.get().in_force, review.revision).name == "harmless"
+
+
+@pytest.mark.slow
+def test_the_command_line_can_fail_on_a_base_url(transactional_db, live_server, approved, ann, tmp_path, monkeypatch):
+    monkeypatch.setenv("REGISTRY_TOKEN", tokens.issue_personal(name="ci", person=ann, by=ann)[1])
+    file = tmp_path / f"{SLUG}.json"
+    file.write_text(MOVED)
+    command = ["diff", str(file), "--fail-on", "breaking", "--url", live_server.url]
+
+    assert (main(command), main([*command, "--base-urls", "compare"])) == (0, 1)
