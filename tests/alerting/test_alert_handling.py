@@ -5,7 +5,6 @@ from datetime import timedelta
 
 import pytest
 import yaml
-from django.db import connection
 from django.utils import timezone
 
 from registry.formats.monitoring.proof_rules import TEST_LABEL
@@ -13,11 +12,10 @@ from registry.formats.monitoring.routing_tree import parse_routes
 from registry.models import Alert, Alertmanager, AlertTest, Environment, Event
 from registry.services.live import release_checks
 from registry.services.monitoring import alerts
-from registry.services.monitoring.alerting import alert_tests, alertmanager_reading, connections, upgrade
+from registry.services.monitoring.alerting import alert_tests, alertmanager_reading, connections
 from registry.services.monitoring.server_access import Access
 from registry.services.reorganising import kinds, previews, requests
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from server import prepare
 from server.launching.ports import find_free_port
 from tests.alerting import versions
 from tests.alerting.versions import BREAKER, SLUG, Design, name_receiver
@@ -148,22 +146,6 @@ def test_one_form_connects_both_servers_or_neither(approved, ada):
     page = browser.post("/alerts/set-up/", urls | {"alertmanager": "http://localhost:9093"}, follow=True)
     assert browsing.text(page).count("hasn't been read yet") == 2
     assert "echo reg_" in browsing.text(browser.post("/alerts/set-up/token/"))
-
-
-@pytest.mark.slow
-def test_the_upgrade_names_the_records_whose_alerts_change(approved, ann, sign, monkeypatch, capsys):
-    versions.require_promotion()
-    versions.approve(Design(contract="renamed").build_document(), ann, sign)
-    assert not list(upgrade.describe_changed_alerts())
-    version = versions.approve(Design("platform").build_document(), ann, sign).version
-    [line] = upgrade.describe_changed_alerts()
-    assert line.startswith(
-        f"{SLUG}: production gets the alerts of 1.0, which is live there, instead of those of {version}."
-    )
-    older_tables = [name for name in connection.introspection.table_names() if name != "registry_rulereading"]
-    monkeypatch.setattr(connection.introspection, "table_names", lambda *_: older_tables)
-    prepare.upgrade_tables()
-    assert line in capsys.readouterr().err
 
 
 def test_a_merger_keeps_the_firing_alert_and_asks_to_check_the_routes(approved, ada, oncall):

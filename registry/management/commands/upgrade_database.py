@@ -1,7 +1,6 @@
 """Migrates the database while an older version is using it."""
 
 import time
-from collections.abc import Callable
 from typing import Any
 
 from django.conf import settings
@@ -10,22 +9,17 @@ from django.core.management.base import CommandError
 from django.db import OperationalError, connection
 
 from registry.management.base import RegistryCommand
-from registry.models import RuleReading
-from registry.services.monitoring.alerting import upgrade
 from registry.services.operations import migration_locks
 
 TRIES = 30
 PAUSE_S = 1.0
-DROPS_DEFAULT = 'ALTER TABLE "registry_integration" ALTER COLUMN "retirement_reason" DROP DEFAULT'
-"""A later migration sets this default again. In between, version 0.1.0 could not create integrations."""
 
 
 class Command(RegistryCommand):
     help = "Runs migrate, giving way to running requests, and then grant_app_role if APP_DATABASE_URL is set."
 
     def handle(self, *args: Any, **options: Any) -> None:
-        is_from_0_8_or_earlier = RuleReading._meta.db_table not in connection.introspection.table_names()
-        with connection.execute_wrapper(_skip_drop_default), connection.cursor() as cursor:
+        with connection.cursor() as cursor:
             cursor.execute("SELECT set_config('lock_timeout', %s, false)", [migration_locks.TIMEOUT])
             try:
                 self._migrate(options["verbosity"])
@@ -33,9 +27,6 @@ class Command(RegistryCommand):
                 cursor.execute("RESET lock_timeout")
         if settings.APP_DATABASE_URL:
             call_command("grant_app_role", verbosity=options["verbosity"], stdout=self.stdout)
-        if is_from_0_8_or_earlier:
-            for line in upgrade.describe_changed_alerts():
-                self.stdout.write(line)
 
     def _migrate(self, verbosity: int) -> None:
         locks = migration_locks.Locks()
@@ -51,7 +42,3 @@ class Command(RegistryCommand):
             self.stdout.write(" a table is in use; trying again.")
             time.sleep(PAUSE_S)
         raise CommandError("A long transaction, such as a backup, is using a table. Run this again when it has ended.")
-
-
-def _skip_drop_default(execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
-    return None if statement == DROPS_DEFAULT else execute(statement, *rest)
