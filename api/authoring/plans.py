@@ -20,7 +20,6 @@ from registry.configuration import plans as configuration_plans
 from registry.models import to_version
 from registry.services.authoring import planned_descriptions, plans, verdicts
 
-AGENTS_WITHOUT_TAKE_OVER = tuple(f"integration-registry-sdk-python/0.{minor}." for minor in (1, 2, 3))
 MAX_FILES = 500
 MAX_DESCRIPTIONS = 20
 MAX_BODY_SIZE = 20_000_000
@@ -232,7 +231,6 @@ class Apply(Endpoint):
 
 
 def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
-    knows_take_over = not request.headers.get("User-Agent", "").startswith(AGENTS_WITHOUT_TAKE_OVER)
     description_files = tuple(planned_descriptions.DescriptionFile(**dict(file)) for file in body.descriptions)
     records = plans.PlanRequest(
         body.files,
@@ -241,7 +239,6 @@ def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
         body.force,
         body.author,
         tuple(body.take_over),
-        knows_take_over,
         description_files,
         body.change_set,
         pins.get_pinned_release(request),

@@ -46,8 +46,6 @@ class PlanRequest:
     author: str = ""
     take_over: tuple[str, ...] = ()
     """The integrations whose drafts may be overwritten and submitted, whoever edited them."""
-    knows_take_over: bool = True
-    """False for the command line up to 0.3.0. It shows no notes, and `force` is its only way to take a draft over."""
     description_files: tuple[planned_descriptions.DescriptionFile, ...] = ()
     change_set: str = ""
     """The title of a change set for the reviews."""
@@ -188,7 +186,7 @@ def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -
         return
     editor = _find_other_editor(current, request.author, by=by) if current else ""
     is_taken_over = step.slug in request.take_over
-    if editor and step.action == "none" and not is_taken_over and request.knows_take_over:
+    if editor and step.action == "none" and not is_taken_over:
         # A pulled copy of a draft says nothing about whether that draft is finished.
         step.submits = False
         step.note = f"{editor}, so it is not submitted. To submit it, use --take-over {step.slug}."
@@ -197,17 +195,9 @@ def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -
     if editor and (request.force or is_taken_over):
         step.note = f"{editor}. You take that draft over."
     elif editor and not obstacle:
-        obstacle = f"{editor}. {_advise_take_over(step, request)}"
+        obstacle = f"{editor}. Add those edits to the file, then use --take-over {step.slug}."
     if obstacle:
         step.obstacles.append(obstacle)
-
-
-def _advise_take_over(step: Step, request: PlanRequest) -> str:
-    if request.knows_take_over:
-        return f"Add those edits to the file, then use --take-over {step.slug}."
-    if step.action == "none":
-        return "To submit it, use --force."
-    return "Add those edits to the file, then use --force."
 
 
 def _check_submission(step: Step, record: DesignRecord, author_name: str, *, by: Person) -> None:
