@@ -32,8 +32,8 @@ from bench.pages.visitors import extract_commit
 from server.launching.ports import find_free_port
 from server.launching.processes import spawn
 
-RELEASED = "932f9f5"
-"""The commit of version 0.1.0."""
+RELEASED = "11e32c2"
+"""The commit of the last release."""
 PHASE_S = 10
 NGINX = """
 daemon off; pid {home}/nginx.pid; error_log stderr; events {{}}

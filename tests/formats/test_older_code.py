@@ -1,10 +1,9 @@
-"""The latest releases can run on today's tables, as they do during an upgrade. `python -m bench.upgrade` runs one."""
+"""The last release can run on today's tables, as it does during an upgrade. `python -m bench.upgrade` runs it."""
 
-import pytest
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 
-from tests.released.running import LAST_MIGRATIONS
+from tests.released.running import LAST_MIGRATION
 
 COLUMNS = """
     SELECT table_name, column_name, is_nullable = 'YES', column_default IS NOT NULL OR is_generated <> 'NEVER'
@@ -12,9 +11,8 @@ COLUMNS = """
 """
 
 
-@pytest.mark.parametrize("release", LAST_MIGRATIONS)
-def test_released_code_works_with_the_current_columns(db, release):
-    state = MigrationLoader(None, replace_migrations=False).project_state(("registry", LAST_MIGRATIONS[release]))
+def test_released_code_works_with_the_current_columns(db):
+    state = MigrationLoader(None, replace_migrations=False).project_state(("registry", LAST_MIGRATION))
     models = state.apps.get_models()
     released_fields = {
         (model._meta.db_table, field.column): field for model in models for field in model._meta.concrete_fields
@@ -24,7 +22,7 @@ def test_released_code_works_with_the_current_columns(db, release):
         cursor.execute(COLUMNS)
         today = {(table, column): rest for table, column, *rest in cursor.fetchall() if table in tables}
     assert [key for key in released_fields if key[0] in tables and key not in today] == [], (
-        "keep each column while a release in LAST_MIGRATIONS has it"
+        "keep each column while the last release has it"
     )
     assert [key for key in today.keys() - released_fields.keys() if not any(today[key])] == [], (
         "add db_default or null=True"

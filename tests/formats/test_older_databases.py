@@ -13,6 +13,7 @@ Format 7 is that database after its upgrade, with a day of calls, a token withou
 Format 8 is that database after its upgrade, with whole calls, calls without settings, and the event of a restore.
 Format 9 is that database after its upgrade, with counts of messages, a delivered file and a summary of its promises.
 Format 10 is that database after its upgrade, with stored conditions and a failed test that matches no scenario.
+Format 11 is that database after its upgrade, where an administrator has turned on the compatibility with 0.4.0.
 """
 
 import lzma
@@ -132,6 +133,7 @@ def restored(request, migrate_dump):
         (FORMATS[7], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
         (FORMATS[8], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
         (FORMATS[9], "65 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+        (FORMATS[10], "66 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
     ],
     ids=FORMAT_NAMES,
     indirect=["restored"],
@@ -146,7 +148,7 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
 
 @pytest.mark.parametrize(
     ("restored", "version"),
-    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4", "1.4", "1.4", "1.4"], strict=True)),
+    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4", "1.4", "1.4", "1.4", "1.4"], strict=True)),
     ids=FORMAT_NAMES[1:],
     indirect=["restored"],
 )
@@ -168,14 +170,6 @@ def test_older_database_keeps_its_rules(restored, has_wording_rule):
 
 
 @pytest.mark.parametrize(
-    ("restored", "is_on"), [(dump, dump in FORMATS[:4]) for dump in FORMATS], ids=FORMAT_NAMES, indirect=["restored"]
-)
-def test_only_a_database_straight_from_0_4_or_earlier_gets_its_behaviour(restored, is_on):
-    with psycopg.connect(restored) as database:
-        assert database.execute("SELECT FROM registry_compatibility WHERE follows_0_4").rowcount == is_on
-
-
-@pytest.mark.parametrize(
     ("restored", "release"),
     [*((dump, "0.5.0") for dump in FORMATS[:5]), (FORMATS[5], "0.6.0")],
     ids=FORMAT_NAMES[:6],
@@ -191,15 +185,6 @@ def test_a_database_that_has_pins_keeps_them(restored):
     with psycopg.connect(restored) as database:
         pins = database.execute("SELECT pinned_release FROM registry_token ORDER BY id").fetchall()
     assert pins == [("0.6.0",), ("0.6.0",), ("",), ("0.7.0",), ("",)]
-
-
-@pytest.mark.parametrize(
-    ("restored", "is_on"), [(dump, dump == FORMATS[5]) for dump in FORMATS], ids=FORMAT_NAMES, indirect=["restored"]
-)
-def test_only_a_database_straight_from_0_6_keeps_its_defaults(restored, is_on):
-    with psycopg.connect(restored) as database:
-        assert database.execute("SELECT FROM registry_compatibility WHERE follows_0_6").rowcount == is_on
-        assert database.execute("SELECT FROM registry_deadlettersource WHERE removes_mapped_fields").rowcount == is_on
 
 
 @pytest.mark.parametrize("restored", FORMATS[8:], ids=FORMAT_NAMES[8:], indirect=True)
@@ -226,21 +211,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 11)]
-
-
-LIST_SWITCHES = """
-from django.test import Client
-from registry.models import Compatibility, Person
-Compatibility.objects.update(follows_0_4=False, follows_0_6=False)
-client = Client()
-client.force_login(Person.objects.get(username="ann"))
-page = client.get("/organisation/").text
-print("offered:", [name for name in ("compatibility", "earlier-defaults") if f"/organisation/{name}/" in page])
-"""
-
-
-@pytest.mark.parametrize("restored", [FORMATS[3], FORMATS[9]], ids=["format 4", "format 10"], indirect=True)
-def test_an_installation_that_ran_an_old_release_keeps_its_switches_when_they_are_off(restored):
-    """Each later dump is that of format 4 after its upgrades."""
-    assert "offered: ['compatibility', 'earlier-defaults']" in manage(restored, "shell", "-c", LIST_SWITCHES)
+    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 12)]

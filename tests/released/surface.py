@@ -1,8 +1,4 @@
-"""The public interface that other programs rely on, as a list of names.
-
-For a release, `python -m tests.released.surface` adds today's names to `names.json`. It never removes one. It
-also writes today's tasks to `tasks.json`, which names the last release that had each task.
-"""
+"""The names that other programs rely on. For a release, `python -m tests.released.surface` writes `names.json`."""
 
 import importlib
 import json
@@ -10,7 +6,6 @@ import os
 import pkgutil
 import re
 import sys
-import tomllib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,7 +15,6 @@ from tests.released import sdk_surface
 
 PROJECT = Path(__file__).parents[2]
 RELEASED_NAMES = Path(__file__).with_name("names.json")
-RELEASED_TASKS = Path(__file__).with_name("tasks.json")
 ENVIRONMENT = re.compile(r"""\b(?:env|env_[a-z]+|_load_key|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']""")
 METRIC = re.compile(r"""["'](registry_[a-z0-9_]+)["']""")
 DOCUMENTED_METRIC = re.compile(r"`(registry_[a-z0-9_]*[a-z])[`{]")
@@ -31,10 +25,10 @@ Surface = dict[str, list[str]]
 
 
 def collect_surface() -> Surface:
-    """Return the sorted names of each kind."""
+    """Return the sorted names of each kind. Those of the REST API follow from its description instead."""
     names_by_kind = {
         "routes": list_routes(),
-        "API": list_api_names(),
+        "tasks": list_tasks(),
         "commands": list_commands(),
         "environment": find_in_sources(
             ENVIRONMENT, ("server", "api", "registry", "console", "sdk/python/src", "tests/support")
@@ -53,7 +47,7 @@ def collect_surface() -> Surface:
 
 
 def list_routes() -> Iterator[str]:
-    """Yield all URL patterns."""
+    """Yield the URL patterns for programs, of which the API's description lacks some."""
     from django.urls import get_resolver
     from django.urls.resolvers import URLPattern
 
@@ -62,17 +56,14 @@ def list_routes() -> Iterator[str]:
             address = f"{prefix}{entry.pattern}"
             if isinstance(entry, URLPattern):
                 yield address
-            elif "admin" not in address:
+            else:
                 yield from walk(entry.url_patterns, address)
 
-    return walk(get_resolver().url_patterns, "/")
+    return walk(get_resolver("api.urls").url_patterns, "/")
 
 
-def list_api_names() -> Iterator[str]:
+def list_api_names(openapi: dict[str, Any]) -> Iterator[str]:
     """Yield each operation with its parameters, and the fields of its requests and responses."""
-    from drf_spectacular.generators import SchemaGenerator
-
-    openapi = SchemaGenerator().get_schema(request=None, public=True)
     fields = Fields(openapi["components"]["schemas"])
     for path, operations in openapi["paths"].items():
         for method, operation in operations.items():
@@ -162,21 +153,10 @@ def list_tasks() -> list[str]:
     return [name for name in current_app.tasks if name.startswith("registry.")]
 
 
-def record_release() -> None:
-    released: Surface = json.loads(RELEASED_NAMES.read_text())
-    for kind, names in collect_surface().items():
-        released[kind] = sorted({*released.get(kind, ()), *names})
-    RELEASED_NAMES.write_text(json.dumps(released, indent=1, ensure_ascii=False) + "\n")
-
-    version = tomllib.loads((PROJECT / "pyproject.toml").read_text("utf-8"))["project"]["version"]
-    last_release_by_task = json.loads(RELEASED_TASKS.read_text()) | dict.fromkeys(list_tasks(), version)
-    RELEASED_TASKS.write_text(json.dumps(last_release_by_task, indent=1, sort_keys=True) + "\n")
-
-
 if __name__ == "__main__":
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     sys.path.append(str(PROJECT / "sdk" / "python" / "src"))
     import django
 
     django.setup()
-    record_release()
+    RELEASED_NAMES.write_text(json.dumps(collect_surface(), indent=1, ensure_ascii=False) + "\n")

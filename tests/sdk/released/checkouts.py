@@ -18,6 +18,7 @@ COMMITS = {
     "0.8.0": "7daa370",
     "0.9.0": "b555312",
     "0.10.0": "df321b2",
+    "0.11.0": "11e32c2",
 }
 TODAY = "today"
 PROGRAMS = Path(__file__).parent / "programs"

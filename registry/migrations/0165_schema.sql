@@ -465,6 +465,7 @@ CREATE TABLE public.registry_alert (
     labeled_environment text DEFAULT ''::text NOT NULL,
     labels jsonb DEFAULT '{}'::jsonb NOT NULL,
     returns_at timestamp with time zone,
+    lost_at timestamp with time zone,
     CONSTRAINT alert_ends_after_start CHECK (((ended_at IS NULL) OR (ended_at >= started_at)))
 );
 
@@ -936,11 +937,15 @@ CREATE TABLE public.registry_deadletter (
     is_result_unknown boolean DEFAULT false NOT NULL,
     envelope character varying(10) DEFAULT ''::character varying NOT NULL,
     twin_id bigint,
+    is_origin_guessed boolean,
+    is_reason_guessed boolean,
+    settings_version integer DEFAULT 0 NOT NULL,
     CONSTRAINT letter_has_wire_id CHECK ((NOT ((wire_id)::text = ''::text))),
     CONSTRAINT letter_identity_unless_weak CHECK (((((id_kind)::text = 'weak'::text) AND ((identity)::text = ''::text)) OR ((NOT ((id_kind)::text = 'weak'::text)) AND (NOT ((identity)::text = ''::text))))),
     CONSTRAINT letter_lineage_whole CHECK ((((parent_id IS NULL) AND (redrive_count = 0) AND (root_id IS NULL)) OR ((parent_id IS NOT NULL) AND (redrive_count >= 1) AND (root_id IS NOT NULL)))),
     CONSTRAINT registry_deadletter_attempts_check CHECK ((attempts >= 0)),
     CONSTRAINT registry_deadletter_redrive_count_check CHECK ((redrive_count >= 0)),
+    CONSTRAINT registry_deadletter_settings_version_check CHECK ((settings_version >= 0)),
     CONSTRAINT registry_deadletter_size_check CHECK ((size >= 0)),
     CONSTRAINT registry_deadletter_unsettled_count_check CHECK ((unsettled_count >= 0)),
     CONSTRAINT registry_deadletter_version_check CHECK ((version >= 0))
@@ -971,6 +976,8 @@ CREATE TABLE public.registry_deadlettergroup (
     open_letters bigint DEFAULT 0 NOT NULL,
     root_class character varying(300) DEFAULT ''::character varying NOT NULL,
     consumer character varying(300) DEFAULT ''::character varying NOT NULL,
+    is_origin_guessed boolean,
+    is_reason_guessed boolean,
     CONSTRAINT registry_deadlettergroup_letters_check CHECK ((letters >= 0)),
     CONSTRAINT registry_deadlettergroup_open_letters_check CHECK ((open_letters >= 0))
 );
@@ -1042,6 +1049,10 @@ CREATE TABLE public.registry_deadlettersource (
     count_trouble character varying(500) DEFAULT ''::character varying NOT NULL,
     removes_mapped_fields boolean DEFAULT false NOT NULL,
     unrecognized_at timestamp with time zone,
+    expiries_checked_at timestamp with time zone,
+    expiring_queues character varying(300)[] DEFAULT '{}'::character varying(300)[] NOT NULL,
+    reread_below bigint,
+    settings_version integer DEFAULT 0 NOT NULL,
     CONSTRAINT registry_deadlettersource_depth_check CHECK ((depth >= 0)),
     CONSTRAINT registry_deadlettersource_fence_check CHECK ((fence >= 0)),
     CONSTRAINT registry_deadlettersource_generation_check CHECK ((generation >= 0)),
@@ -1049,6 +1060,7 @@ CREATE TABLE public.registry_deadlettersource (
     CONSTRAINT registry_deadlettersource_max_redrives_check CHECK ((max_redrives >= 0)),
     CONSTRAINT registry_deadlettersource_retention_days_check CHECK ((retention_days >= 0)),
     CONSTRAINT registry_deadlettersource_returns_within_seconds_check CHECK ((returns_within_seconds >= 0)),
+    CONSTRAINT registry_deadlettersource_settings_version_check CHECK ((settings_version >= 0)),
     CONSTRAINT source_consent CHECK ((((consented_at IS NULL) AND (consented_by_id IS NULL)) OR ((consented_at IS NOT NULL) AND (consented_by_id IS NOT NULL)))),
     CONSTRAINT source_has_one_owner CHECK ((((integration_id IS NOT NULL) AND (team_id IS NULL) AND (NOT ((topic)::text = ''::text))) OR ((integration_id IS NULL) AND (team_id IS NOT NULL) AND ((topic)::text = ''::text)))),
     CONSTRAINT source_has_place CHECK ((NOT ((place)::text = ''::text))),
@@ -2404,6 +2416,7 @@ CREATE TABLE public.registry_observedtopic (
     problem character varying(500) NOT NULL,
     read_at timestamp with time zone NOT NULL,
     broker_id bigint NOT NULL,
+    cause character varying(20) DEFAULT ''::character varying NOT NULL,
     CONSTRAINT registry_observedtopic_partitions_check CHECK ((partitions >= 0))
 );
 
@@ -2430,6 +2443,8 @@ CREATE TABLE public.registry_organisation (
     requires_second_person boolean DEFAULT false NOT NULL,
     documentation_keywords jsonb DEFAULT '[]'::jsonb NOT NULL,
     allows_open_details boolean DEFAULT false NOT NULL,
+    has_descriptive_rule boolean DEFAULT false NOT NULL,
+    CONSTRAINT organisation_descriptive_rule_includes_wording CHECK ((has_wording_rule OR (NOT has_descriptive_rule))),
     CONSTRAINT organisation_mode_known CHECK (((review_mode)::text = ANY (ARRAY[('alone'::character varying)::text, ('one_approver'::character varying)::text, ('five_roles'::character varying)::text]))),
     CONSTRAINT organisation_once CHECK ((id = 1))
 );
@@ -3131,7 +3146,8 @@ CREATE TABLE public.registry_searchentry (
     lines jsonb NOT NULL,
     vector tsvector NOT NULL,
     digest character varying(16) NOT NULL,
-    integration_id bigint
+    integration_id bigint,
+    word_order text DEFAULT ''::text NOT NULL
 );
 
 ALTER TABLE public.registry_searchentry ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (

@@ -1,4 +1,4 @@
-"""Creates the tables of release 0.10.0 in one step, for a new database. Older ones use the migrations it replaces.
+"""Creates the tables of release 0.11.0 in one step, for a new database. Older ones use the migrations it replaces.
 
 The SQL beside this file is the output of pg_dump. A test compares both ways.
 """
@@ -9,8 +9,8 @@ from typing import Any
 
 from django.db import migrations
 
-SCHEMA = Path(__file__).with_name("0159_schema.sql")
-LAST_NUMBER = 159
+SCHEMA = Path(__file__).with_name("0165_schema.sql")
+LAST_NUMBER = 165
 REPLACED_NAMES = sorted(
     path.stem
     for path in SCHEMA.parent.glob("0*.py")
