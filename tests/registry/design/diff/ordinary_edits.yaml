@@ -1,5 +1,4 @@
-# Inputs of edits.py. After a change to this file, record every release again.
-# The record of a kind is a variant of `common`, and each edit is a variant of that record.
+# The record of a kind is a variant of `common`. Each edit is a variant of that record, and stands below its verdict.
 common:
   overview: {project: Checkout, type: synchronous, criticality: low, purpose: Take payments.}
   parties:
@@ -28,15 +27,16 @@ kinds:
           path: /orders/{id}
           parameters: [{name: id, location: path}, {name: page, location: query}]
           responses: [{status: 200}]
-    edits:
+    harmless:
       purpose: {overview.purpose: Take all payments.}
       contact: {parties.1.contact: pay@example.com}
       required-path-parameter: {contracts.0.operations.0.parameters.0.required: true}
-      required-query-parameter: {contracts.0.operations.0.parameters.1.required: true}
       same-runs: {contracts.0.definition.schedule: '*/15 * * * *'}
       other-host: {contracts.0.base_urls.0.url: 'https://pay.example.com/v1'}
       note: {notes: [{title: Background, section: overview, text: It began in 2020.}]}
       scenario: {testing: {scenarios: [{title: Happy payment, kind: happy, expected: It is paid.}]}}
+    breaking:
+      required-query-parameter: {contracts.0.operations.0.parameters.1.required: true}
   csv:
     record:
       overview.type: file_based
@@ -52,20 +52,23 @@ kinds:
         schedule: 0 2 * * * Europe/Amsterdam
         deadline: 04:00 Europe/Amsterdam
         columns: [{name: id, type: text, required: true}, {name: amount, type: decimal, description: In eurros}]
-    edits:
-      description: {contracts.0.definition.columns.1.description: In euros}
-      first-description: {contracts.0.definition.columns.0.description: The order}
-      no-description: {contracts.0.definition.columns.1.description: null}
-      description-and-type: {contracts.0.definition.columns.1.description: In cents, contracts.0.definition.columns.1.type: integer}
+    harmless:
       required-column: {contracts.0.definition.columns.1.required: true}
-      renamed-column: {contracts.0.definition.columns.1.name: total}
       same-runs: {contracts.0.definition.schedule: 0 2 */1 * * Europe/Amsterdam}
       same-runs-in-words: {contracts.0.definition.schedule: daily at 02:00 Europe/Amsterdam}
       same-runs-in-deadlines-zone: {contracts.0.definition.schedule: 0 2 * * *}
+      bad-file: {contracts.0.definition.bad_file: It is moved to /rejected}
+    only_reviewed:
+      description: {contracts.0.definition.columns.1.description: In euros}
+      first-description: {contracts.0.definition.columns.0.description: The order}
+      no-description: {contracts.0.definition.columns.1.description: null}
+    not_compared:
       other-runs: {contracts.0.definition.schedule: 0 2 * * MON Europe/Amsterdam}
       other-deadline: {contracts.0.definition.deadline: 05:00 Europe/Amsterdam}
+    breaking:
+      description-and-type: {contracts.0.definition.columns.1.description: In cents, contracts.0.definition.columns.1.type: integer}
+      renamed-column: {contracts.0.definition.columns.1.name: total}
       other-folder: {contracts.0.definition.location: 'sftp://files.example.com/new'}
-      bad-file: {contracts.0.definition.bad_file: It is moved to /rejected}
   fixed-width:
     record:
       overview.type: file_based
@@ -79,12 +82,15 @@ kinds:
         columns:
           - {name: id, start: 1, length: 8, type: text, description: The ordre}
           - {name: amount, start: 9, length: 12, description: In eurros}
-    edits:
-      description: {contracts.0.definition.columns.1.description: In euros}
-      description-beside-type: {contracts.0.definition.columns.0.description: The order}
-      rule-in-description: {contracts.0.definition.columns.0.description: 'The ordre; Format: YYMMDD'}
-      longer-field: {contracts.0.definition.columns.1.length: 14}
+    harmless:
       same-runs: {contracts.0.definition.schedule: 0 */1 * * *}
+    only_reviewed:
+      description-beside-type: {contracts.0.definition.columns.0.description: The order}
+    not_compared:
+      description: {contracts.0.definition.columns.1.description: In euros}
+      rule-in-description: {contracts.0.definition.columns.0.description: 'The ordre; Format: YYMMDD'}
+    breaking:
+      longer-field: {contracts.0.definition.columns.1.length: 14}
   layout-in-words:
     record:
       overview.type: file_based
@@ -94,7 +100,7 @@ kinds:
         file_pattern: pay-*.txt
         file_format: fixed_width
         columns: [{name: amount, description: Positions 1 to 12}]
-    edits:
+    not_compared:
       description: {contracts.0.definition.columns.0.description: Positions 1 to 14}
   saga:
     record:
@@ -105,24 +111,27 @@ kinds:
         steps:
           - {name: Pay, service: billing-service, action: POST /payments, compensation: 'DELETE /payments/{id}'}
           - {name: Confirm, service: order-service, action: POST /confirmations, compensation: POST /cancellations}
-    edits:
+    harmless:
       purpose: {overview.purpose: Take all payments.}
+    not_compared:
       other-compensation: {saga.steps.0.compensation: POST /refunds}
   protobuf:
     record:
       contracts.0.protocol: grpc
       contracts.0.definition: {proto: 'syntax = "proto3"; service Pay { rpc Get (Id) returns (Id); } message Id { string id = 1; }'}
-    edits:
+    harmless:
       comment: {contracts.0.definition.proto: 'syntax = "proto3"; /* Pays. */ service Pay { rpc Get (Id) returns (Id); } message Id { string id = 1; }'}
       new-field: {contracts.0.definition.proto: 'syntax = "proto3"; service Pay { rpc Get (Id) returns (Id); } message Id { string id = 1; int32 n = 2; }'}
+    breaking:
       other-type: {contracts.0.definition.proto: 'syntax = "proto3"; service Pay { rpc Get (Id) returns (Id); } message Id { int32 id = 1; }'}
   graphql:
     record:
       contracts.0.protocol: graphql
       contracts.0.definition: {graphql: 'type Query { total: Int }'}
-    edits:
+    harmless:
       comment: {contracts.0.definition.graphql: '"All reads" type Query { total: Int }'}
       new-field: {contracts.0.definition.graphql: 'type Query { total: Int, count: Int }'}
+    breaking:
       other-type: {contracts.0.definition.graphql: 'type Query { total: String }'}
   websocket:
     record:
@@ -130,8 +139,9 @@ kinds:
       contracts.0.protocol: websocket
       contracts.0.definition:
         frames: [{name: paid, sent_by: provider, example: '{"id": 1}'}]
-    edits:
+    harmless:
       other-example: {contracts.0.definition.frames.0.example: '{"id": 2}'}
+    breaking:
       renamed-frame: {contracts.0.definition.frames.0.name: settled}
   amqp:
     record:
@@ -140,16 +150,18 @@ kinds:
       contracts.0.base_urls: null
       contracts.0.definition: {exchange: orders, exchange_type: topic, routing_key: order.*}
       topics: [{name: orders, kind: queue, producer: billing-service}]
-    edits:
+    harmless:
       new-header: {contracts.0.definition.message_headers: [{name: tenant}]}
+    breaking:
       other-key: {contracts.0.definition.routing_key: order.paid}
   soap:
     record:
       contracts.0.protocol: soap
       notes: [{title: Operations, section: contracts, text: GetOrder returns an order.}]
-    edits:
-      note: {notes.0.text: GetOrder returns one order.}
+    harmless:
       longer-timeout: {contracts.0.policy.timeouts.total_ms: 12000}
+    not_compared:
+      note: {notes.0.text: GetOrder returns one order.}
   events:
     record:
       overview.type: asynchronous
@@ -164,8 +176,9 @@ kinds:
           sender_addresses: 192.0.2.0/28
           data_schema: '{"type": "object", "properties": {"id": {"type": "string"}}}'
       topics: [{name: payments, kind: topic, partitions: 3, retention: P7D, producer: billing-service, consumer_groups: [order-service]}]
-    edits:
+    harmless:
       described-field: {events.0.data_schema: '{"type": "object", "properties": {"id": {"type": "string", "description": "The order"}}}'}
       longer-retention: {topics.0.retention: P14D}
       more-partitions: {topics.0.partitions: 6}
+    breaking:
       other-type: {events.0.type: com.example.payment.paid.v2}
