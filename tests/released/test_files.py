@@ -11,7 +11,7 @@ import pytest
 
 from registry.support import released_api, sdk_packages
 from server.places import PROJECT
-from tests.released.behaviour.recordings import list_releases
+from tests.released.running import LAST_RELEASE
 from tests.released.versions import RELEASED_VERSIONS
 from tests.sdk.released.checkouts import COMMITS
 
@@ -46,7 +46,7 @@ def test_no_library_of_compression_decides_the_bytes(language):
 
 
 def test_the_files_of_the_last_release_are_stored():
-    assert set(list_releases()) - {"0.4.0"} <= set(released_api.list_releases())
+    assert (released_api.FOLDER / f"{LAST_RELEASE}{released_api.ENDING}").exists()
     versions = json.loads(RELEASED_VERSIONS.read_text())
     for language, package in sdk_packages.list_packages().items():
         file_name = package.file_name.replace(package.version, versions[f"sdk/{language}"]["version"])

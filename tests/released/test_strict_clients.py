@@ -9,14 +9,14 @@ from registry.design.record import documents
 from registry.models import Revision
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations
+from registry.support import released_api
 from tests import landscape
 from tests.access import company
 from tests.record_fields import build_full_document
-from tests.released.behaviour.recordings import list_releases
 from tests.released.strict_client import StrictClient
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
-RELEASES = [release for release in list_releases() if release != "0.4.0"]
+RELEASES = [release for release in released_api.list_releases() if released_api.load(release)]
 NEW_ENTRIES = {
     "approval_rule": {"name": "Second look", "weight": 5, "minimums": {"author": 1, "approver": 2}},
     "custom_field": {"slug": "region", "name": "Region"},

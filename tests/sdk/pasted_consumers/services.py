@@ -74,24 +74,21 @@ class Service:
         }
         [subscription] = list_subscriptions(DesignRecord.model_validate(document))
         steps = list_consumer_steps(INTEGRATION, subscription, self.broker.kind, self.variables["REGISTRY_URL"])
-        self.command = self.compile(self.build, {step.name: step.code for step in chain(*steps.values())}, self.folder)
-        self.start()
-
-    def compile(self, build, blocks, folder):
         prefix = self.broker.name_queue(self.group).removesuffix(self.broker.topic)
-        command = build({name: rename_queues(code, prefix) for name, code in blocks.items()}, folder)
-        command[-2] = command[-2].replace("test-classes", "classes")  # these silence Java's log
-        return command
+        blocks = {step.name: rename_queues(step.code, prefix) for step in chain(*steps.values())}
+        self.command = self.build(blocks, self.folder)
+        self.command[-2] = self.command[-2].replace("test-classes", "classes")  # these silence Java's log
+        self.start()
 
     @property
     def process(self):
         return self.processes[-1]
 
-    def start(self, command=None, folder=None, **variables):
+    def start(self):
         """Start a further member of the group."""
-        log, variables = self.folder.with_suffix(".log"), self.variables | variables
-        command, folder = command or self.command, folder or self.folder
-        self.processes.append(spawn(command, log=log, exit_signal=signal.SIGKILL, cwd=folder, env=variables))
+        log = self.folder.with_suffix(".log")
+        process = spawn(self.command, log=log, exit_signal=signal.SIGKILL, cwd=self.folder, env=self.variables)
+        self.processes.append(process)
         return self.process
 
     def kill(self, *processes):

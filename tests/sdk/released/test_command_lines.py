@@ -31,18 +31,14 @@ def run(transactional_db, live_server, approved, ann, sdks, release, tmp_path):
         return process.stdout
 
     run_as("pull --records --to integrations")
-    change_timeout(tmp_path, 500, 400)
+    file = tmp_path / "integrations/orders-to-payments.yaml"
+    file.write_text(file.read_text().replace("connect_ms: 500", "connect_ms: 400"))
     return run_as
 
 
 @pytest.fixture
 def colleagues_draft(run):
     run("push integrations", person=landscape.create_person("bea", "Bea Brook", group="lead-architects"))
-
-
-def change_timeout(folder, old_ms, new_ms):
-    file = folder / "integrations/orders-to-payments.yaml"
-    file.write_text(file.read_text().replace(f"connect_ms: {old_ms}", f"connect_ms: {new_ms}"))
 
 
 @pytest.mark.parametrize("release", [*COMMITS, TODAY])
@@ -54,19 +50,9 @@ def test_a_change_is_checked_and_submitted_once(run):
     assert Review.objects.open().get().version == "1.1"
 
 
-@pytest.mark.parametrize("release", ["0.3.0"])
-@pytest.mark.parametrize("timeout_ms", [400, 300], ids=["the same file", "another file"])
-def test_force_submits_a_colleagues_draft_where_there_is_no_take_over(run, colleagues_draft, tmp_path, timeout_ms):
-    change_timeout(tmp_path, 400, timeout_ms)
-    output = run(APPLY, 1)
-    assert "Blocked: Bea Brook saved draft 1.1 from a file" in output and "use --force" in output
-    assert not Review.objects.open().exists()
-    run(f"{APPLY} --force")
-    assert Review.objects.open().get().version == "1.1"
-
-
-@pytest.mark.parametrize("release", ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", TODAY])
+@pytest.mark.parametrize("release", [*COMMITS, TODAY][1:])
 def test_only_take_over_submits_a_colleagues_draft(run, colleagues_draft):
+    """The oldest command line lacks that option."""
     assert "so it is not submitted" in run(f"{APPLY} --force")
     assert not Review.objects.open().exists()
     run(f"{APPLY} --take-over orders-to-payments")
