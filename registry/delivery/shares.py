@@ -119,7 +119,6 @@ class Ledger:
         interval_s = min(max_interval_s, max(MIN_INTERVAL_S, len(self.holders) // REPORTS_PER_SECOND))
         self._expire_holders(claims, now, interval_s)
         for process, claim in claims.items():
-            self.holders.pop(process.rpartition(" ")[0], None)  # the previous release knew it by its name alone
             self.grants.pop(process, None)
             holder = self.holders.setdefault(process, Holder())
             holder.share_ppm = holder.daily_calls = 0

@@ -22,7 +22,7 @@ from tests.console import browsing
     ("changes", "has_alertmanager", "state", "reason"),
     [
         ({}, True, State.LOADED, ""),
-        ({"hashes": []}, True, State.NOT_KNOWN, "rules from before the upgrade"),
+        ({"hashes": []}, True, State.OUTDATED, "still has the rules of"),
         ({"has_current_telemetry": False}, True, State.OUTDATED, "don't read the telemetry"),
         ({}, False, State.NOT_LOADED, "to no Alertmanager"),
     ],

@@ -292,9 +292,7 @@ class RedriveAttempt(models.Model):
     """The fence of the redrive's lease when the attempt was created."""
     wire_id = models.CharField(max_length=500)
     destination = models.CharField(max_length=300, null=True)
-    """Null if an earlier release made the attempt. It would send to the source's topic, so a trigger refuses its
-    attempts at messages that have another destination.
-    """
+    """Null if the attempt is older than this column. It went to the source's topic."""
     state = models.CharField(max_length=10, choices=State, default=State.CLAIMED)
     claimed_at = models.DateTimeField()
     lease_until = models.DateTimeField()

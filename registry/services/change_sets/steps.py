@@ -270,37 +270,12 @@ def withdraw(entry: ChangeSetEntry, *, by: Person, reason: str, discards: bool) 
         corrections.discard_draft(review.revision, by=by)
 
 
-def promote(
-    entry: ChangeSetEntry,
-    *,
-    by: Person,
-    environment: int,
-    reason: str,
-    seen_release: int | None = None,
-    seen_plan: str | None = None,
-) -> None:
-    """Promote one record of a set. Runs that releases up to 0.7.0 have queued name the release instead of the plan."""
+def promote(entry: ChangeSetEntry, *, by: Person, environment: int, reason: str, seen_plan: str | None) -> None:
     assert entry.review is not None
     target, revision = Environment.objects.get(pk=environment), entry.review.revision
-    releases.promote(
-        entry.integration,
-        target,
-        by=by,
-        revision=revision,
-        reason=reason,
-        seen_release=seen_release,
-        seen_plan=seen_plan,
-    )
+    releases.promote(entry.integration, target, by=by, revision=revision, reason=reason, seen_plan=seen_plan)
 
 
-def roll_back(
-    entry: ChangeSetEntry,
-    *,
-    by: Person,
-    release: int,
-    reason: str,
-    seen_release: int | None = None,
-    seen_plan: str | None = None,
-) -> None:
+def roll_back(entry: ChangeSetEntry, *, by: Person, release: int, reason: str, seen_plan: str | None) -> None:
     earlier = Release.objects.get(pk=release, integration=entry.integration_id)
-    releases.roll_back(earlier, by=by, reason=reason, seen_release=seen_release, seen_plan=seen_plan)
+    releases.roll_back(earlier, by=by, reason=reason, seen_plan=seen_plan)

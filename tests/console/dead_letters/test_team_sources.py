@@ -1,7 +1,6 @@
 """A team's source: picked from a broker's list, redriven to destinations, and moved to a design later."""
 
 import pytest
-from django.db import IntegrityError, transaction
 from django.urls import reverse
 from django.utils import timezone
 
@@ -13,7 +12,7 @@ from registry.dead_letters.collection import collecting, first_look
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.plan import OtherDestination, make_plan
 from registry.dead_letters.redrives.selector import Selector
-from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, RedriveAttempt, Revision
+from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, Revision
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import background
 from tests.console.browsing import form, sign_in, text
@@ -127,10 +126,6 @@ def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, pa
     job = redriving.drive(redriving.start_redrive(source, by=ops_on_call))
     assert "Redrive 2 messages of" in text(sign_in(zoe).get("/"))
     assert f"{RETRY} 0 sent" in text(sign_in(zoe).get(reverse("redrive", args=[job.pk])))
-    waiting, now = job.items.filter(state="waiting")[0], timezone.now()
-    as_in_release_0_2 = {"number": 1, "fence": 1, "wire_id": "a", "claimed_at": now, "lease_until": now}
-    with pytest.raises(IntegrityError, match="attempt_knows_destination"), transaction.atomic():
-        RedriveAttempt.objects.create(item=waiting, letter=waiting.letter, **as_in_release_0_2)
     jobs.approve(job, by=zoe)
     for _ in range(3):
         redriving.drive(job)

@@ -13,8 +13,7 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry.design.alerts.signals import SYNTHETIC_CHECK
-from registry.formats.monitoring.holding import REGISTRY_DOWN, REGISTRY_UP
+from registry.formats.monitoring.holding import REGISTRY_UP
 from registry.formats.monitoring.inputs import INSTANCES
 from registry.formats.monitoring.proof_rules import LOADED_RULES, PROOF_LABELS, hash_outline, hash_telemetry
 from registry.models import LoadedRules, RuleReading, TelemetryServer
@@ -26,7 +25,6 @@ from registry.telemetry.readings import Series
 
 FROM_SETTINGS = 0
 """Stands for the Prometheus that PROMETHEUS_URL names."""
-UNKNOWN_RULES = RuleSet("", False, "", [], False, False, [])
 DISCOVERY_S = 30
 """After a reload, Prometheus takes some seconds to find its Alertmanager again."""
 _KEPT_LABELS = {"environment": "registry_releases_served", "integration": INSTANCES}
@@ -79,15 +77,13 @@ def _fetch(server: TelemetryServer | None) -> tuple[dict[str, list[RuleSet]], di
         columns["overwritten_at"] = columns["read_at"]
     if columns["has_alertmanager"] is False and names_alertmanager and _has_just_reloaded(fetch):
         del columns["has_alertmanager"]  # The last answer stays.
-    outlines, old_groups = _fetch_alert_rules(fetch)
+    outlines = _fetch_alert_rules(fetch)
     if outlines is not None and columns.get("has_alertmanager", True):
         # This server evaluates rules, and the series of removed ones linger. Further labels come from another server.
         series = [
             sample for sample in series if sample[0].get("integration") in outlines or sample[0].keys() - PROOF_LABELS
         ]
     rule_sets = _parse_rule_sets(series, server.environment.slug if server else "", outlines or {})
-    for slug in old_groups:
-        rule_sets.setdefault(slug, [UNKNOWN_RULES])
     inputs = fetch_inputs(query, rule_sets, external_labels.get("environment", "")) if rule_sets else {}
     return rule_sets, inputs, columns | {"has_rules": bool(rule_sets)}
 
@@ -117,13 +113,12 @@ def _find_overwritten_label(query: Callable[[str], list[Series]]) -> str:
     return next((label for label, metric in _KEPT_LABELS.items() if metric in metrics), "")
 
 
-def _fetch_alert_rules(fetch: Callable[[str], Any]) -> tuple[dict[str, set[str]] | None, set[str]]:
-    """Return the outlines of each integration's working rules, and the groups that releases up to 0.8.0 wrote.
+def _fetch_alert_rules(fetch: Callable[[str], Any]) -> dict[str, set[str]] | None:
+    """Return the outlines of each integration's working rules.
 
-    The outlines are None for a server without this API. An API that fails raises, because nothing is known then.
+    Return None for a server without this API. An API that fails raises, because nothing is known then.
     """
     outlines: dict[str, set[str]] = {}
-    old_groups = set()
     try:
         for group in fetch("/api/v1/rules?type=alert&exclude_alerts=true")["data"]["groups"]:
             for rule in group["rules"]:
@@ -131,11 +126,9 @@ def _fetch_alert_rules(fetch: Callable[[str], Any]) -> tuple[dict[str, set[str]]
                 own_outlines = outlines.setdefault(labels.get("integration", ""), set())
                 if rule.get("health") != "err":
                     own_outlines.add(hash_outline(rule["name"], rule["query"], rule.get("duration", 0), labels))
-                if _is_from_old_release(rule):
-                    old_groups.add(group["name"])
     except (AttributeError, KeyError, TypeError, ValueError):
-        return None, set()
-    return outlines, old_groups
+        return None
+    return outlines
 
 
 def _list_damaged(labels: Mapping[str, str], outlines: set[str] | None) -> list[str]:
@@ -143,10 +136,6 @@ def _list_damaged(labels: Mapping[str, str], outlines: set[str] | None) -> list[
         return []
     pairs = zip(labels.get("hashes", "").split(), labels.get("outlines", "").split(), strict=False)
     return [digest for digest, outline in pairs if outline not in outlines]
-
-
-def _is_from_old_release(rule: dict[str, Any]) -> bool:
-    return rule["name"] == SYNTHETIC_CHECK.alert and REGISTRY_DOWN not in rule["query"]
 
 
 def _build_query(label_filter: str) -> str:

@@ -152,8 +152,6 @@ def _check_rule(
     if prometheus.overwritten_label and alert.signal is not CUSTOM:
         return Verdict(State.NOT_LOADED, OVERWRITTEN.format(prometheus.overwritten_label), is_installation_wide=True)
     first = rule_sets[0]
-    if not first.hashes:
-        return Verdict(State.NOT_KNOWN, "Prometheus has rules from before the upgrade, which don't say their version.")
     digest = variant.plan.hash_alert(alert)
     if not any(digest in rule_set.hashes for rule_set in rule_sets):
         return Verdict(State.OUTDATED, f"Prometheus still has the rules of {first.version}.")

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from api.live import shapes
 from registry.delivery.rollouts import Calls, hash_instance_name
-from registry.models import Event, Instance, Notice, Person, System
+from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
@@ -103,6 +103,16 @@ def test_another_release_replaces_a_rollout(fleet: Fleet, oncall: Person) -> Non
     second = fleet.start()
     overrides.begin(fleet.integration, fleet.environment, **emergency)
     assert (watch_rollout(first), watch_rollout(second, is_due=True)) == ("replaced", "replaced")
+
+
+def test_a_replaced_rollout_that_an_old_database_has_as_running_is_not_judged(fleet: Fleet, oncall: Person) -> None:
+    rollout = fleet.start()
+    patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
+    overrides.begin(fleet.integration, fleet.environment, patch=patch, reason="Down", by=oncall)
+    served_settings = fleet.read_served_settings()
+    Rollout.objects.update(state=Rollout.State.RUNNING, ended_at=None)
+    assert watch_rollout(rollout, is_due=True) == "replaced"
+    assert fleet.read_served_settings() == served_settings
 
 
 def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: Fleet) -> None:
