@@ -10,33 +10,25 @@ from http import HTTPStatus
 
 from django.http import HttpResponseBase, QueryDict
 
-from console.accounts import account, recovery
-from console.authoring import followed_sources, labels, lifecycle, lists, yaml_editor
+from console.authoring import labels, yaml_editor
 from console.authoring.importing import imports, landscape_imports, many_documents
-from console.catalog import custom_fields
 from console.dead_letters import (
     brokers,
     conventions,
-    destinations,
     first_look,
-    grouping,
     letter,
     letter_actions,
     queue_actions,
     queue_page,
-    queue_search,
     redrive_actions,
     redrives,
     retry_dialog,
 )
 from console.error_pages import render_error
 from console.live import overrides, releases, rollouts
-from console.monitoring import synthetic_checks
-from console.monitoring.observations import actions as observation_actions
-from console.monitoring.observations import calls, telemetry
 from console.requests import PageRequest, View
 from console.review import quick_change, review, submit, threads
-from console.set_up import invitation, organisation, reviews
+from console.set_up import invitation
 
 ANY_OTHER = ""
 
@@ -69,7 +61,6 @@ def _is_pressed(button: str, posted: QueryDict) -> bool:
     return button == ANY_OTHER or name in posted
 
 
-# Actions that can answer with their page.
 INVITATION = Buttons(
     invitation.accept, {"sso": invitation.accept_with_single_sign_on, "repeated": invitation.set_password}
 )
@@ -78,6 +69,9 @@ IMPORT_DOCUMENTS = Buttons(
     many_documents.preview, {"create": many_documents.create, "descriptions": many_documents.import_descriptions}
 )
 IMPORT_INTO_DRAFT = Buttons(imports.into_draft, {"create": imports.save_into_draft})
+LANDSCAPE_PREVIEW = Buttons(
+    landscape_imports.preview, {"refresh": landscape_imports.preview, ANY_OTHER: landscape_imports.confirm}
+)
 LABELS = Buttons(labels.label, {"act=tag": labels.tag, "act=untag": labels.untag, "act=owner": labels.set_owner})
 YAML = Buttons(yaml_editor.edit_yaml, {"clash": yaml_editor.resolve_conflict, "check": yaml_editor.check})
 SUBMIT = Buttons(submit.submit, {"later": submit.submit_unsigned})
@@ -144,40 +138,4 @@ REDRIVE = Buttons(
         "act=all_done": redrive_actions.mark_unknown_done,
         "act=all_reopened": redrive_actions.reopen_unknown,
     },
-)
-
-# Released addresses. Today's pages send these actions to their own.
-NEW_TOKEN = Buttons(account.issue_personal, {"kind=service": account.issue_service})
-PERSON_ACTIVE = Buttons(recovery.deactivate, {"reactivate": recovery.reactivate})
-APPROVAL_RULES = Buttons(reviews.reviews_and_checks, {"set_rules": reviews.set_rules})
-ORGANISATION = Buttons(organisation.edit, {"review_mode": reviews.set_mode})
-KEYWORD = Buttons(reviews.mark_keyword, {"unmark": reviews.unmark_keyword})
-LOGO = Buttons(organisation.set_logo, {"remove": organisation.remove_logo})
-CUSTOM_FIELD = Buttons(custom_fields.edit, {"delete": custom_fields.delete})
-LIST_VIEW = Buttons(lists.view, {"act=delete": lists.delete_view})
-LIST_COLUMNS = Buttons(lists.set_columns, {"usual": lists.reset_columns})
-FOLLOWED_SOURCE = Buttons(followed_sources.read_now, {"stop": followed_sources.unfollow})
-COMMENTS = Buttons(threads.send_collected, {"remove": threads.delete_collected})
-SUGGESTION = Buttons(threads.apply_suggestion, {"decline": threads.decline_suggestion})
-RETIRE = Buttons(lifecycle.retire, {"act=agree": lifecycle.agree_to_retire, "act=keep": lifecycle.decline_retirement})
-SYNTHETIC_CHECK = Buttons(synthetic_checks.edit, {"act=stop": synthetic_checks.stop})
-TELEMETRY = Buttons(telemetry.connect, {"disconnect": telemetry.disconnect})
-OBSERVATIONS = Buttons(
-    observation_actions.draft, {"ignore": observation_actions.ignore, "submit": observation_actions.draft_and_submit}
-)
-OBSERVED_CALLS = Buttons(calls.calls, {"separate": calls.separate})
-OBSERVED_NAME = Buttons(observation_actions.match_name, {"ignore": observation_actions.ignore_name})
-OBSERVED_NAMES = Buttons(observation_actions.names, {"undo": observation_actions.undo_name_rule})
-LOOK = Buttons(first_look.look, {"act=take_over": first_look.take_over})
-CAUSES = Buttons(grouping.regroup, {"act=merge": grouping.merge, "act=separate": grouping.separate})
-LETTERS = Buttons(queue_page.redirect_list, QUEUE.actions)
-LETTER_SEARCH = Buttons(
-    queue_search.search, {"act=continue": queue_search.continue_search, ANY_OTHER: queue_search.stop_search}
-)
-DESTINATIONS = Buttons(
-    destinations.source_destinations,
-    {"remove_alias": destinations.remove_alias, "remove": destinations.remove, "repair": destinations.repair_field},
-)
-LANDSCAPE_PREVIEW = Buttons(
-    landscape_imports.preview, {"refresh": landscape_imports.preview, ANY_OTHER: landscape_imports.confirm}
 )

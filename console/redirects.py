@@ -1,27 +1,20 @@
-"""Addresses of pages that have moved."""
+"""Addresses that the last release wrote into mails, chats and the output of its command line."""
 
-from collections.abc import Callable
-from urllib.parse import urlsplit
-
-from django.http import Http404, HttpRequest, HttpResponse, HttpResponseRedirect, QueryDict
-from django.urls import reverse
+from django.http import HttpResponse
+from django.shortcuts import redirect
 from django.views.decorators.http import require_safe
 
-from registry.models import Integration
+from console.authoring.descriptions import build_list_url
+from console.integration import subject
+from console.requests import PageRequest
+from registry.support.page_paths import build_checks_path
 
 
-def build_redirect(target: str) -> Callable[..., HttpResponse]:
-    """Return a view that leads to `target`: the name of a URL, optionally followed by a query and a fragment.
+@require_safe
+def redirect_to_checks(request: PageRequest, slug: str) -> HttpResponse:
+    return redirect(build_checks_path(subject.find(slug).slug))
 
-    The arguments of the old address and its query are kept.
-    """
-    parts = urlsplit(target)
 
-    @require_safe
-    def redirect(request: HttpRequest, **arguments: str) -> HttpResponse:
-        if "slug" in arguments and not Integration.objects.filter(slug=arguments["slug"]).exists():
-            raise Http404
-        query = {**dict(request.GET.lists()), **dict(QueryDict(parts.query).lists())}
-        return HttpResponseRedirect(reverse(parts.path, kwargs=arguments, query=query, fragment=parts.fragment or None))
-
-    return redirect
+@require_safe
+def redirect_to_descriptions(request: PageRequest, slug: str) -> HttpResponse:
+    return redirect(build_list_url(subject.find(slug).slug))

@@ -79,7 +79,6 @@ from console.dead_letters import (
     redrives,
     sources,
 )
-from console.document import old_addresses
 from console.document import page as document
 from console.document.editing import form_views, prose_views, script_views
 from console.document.editing import history as draft_history
@@ -131,11 +130,6 @@ def protected_path(route: str, view: View, name: str) -> URLPattern:
     return path(route, session.require_sign_in(view), name=name)
 
 
-def moved_path(route: str, to: str, name: str) -> URLPattern:
-    """Return the URL of a page that has moved, such as `to="problems?source=alerts"`."""
-    return protected_path(route, redirects.build_redirect(to), name)
-
-
 urlpatterns = [
     path("sign-in/", sign_in.sign_in, name="sign-in"),
     path("sign-in/code/", sign_in.code, name="sign-in-code"),
@@ -159,7 +153,6 @@ urlpatterns = [
     protected_path("account/mail/", notices.set_mail, "account-mail"),
     protected_path("account/away/", delegations.away, "away"),
     protected_path("account/away/<int:key>/end/", delegations.end_delegation, "away-end"),
-    moved_path("account/security/", "account", "security"),
     protected_path("account/security/password/", security.password, "password-change"),
     protected_path("account/security/app/", security.add_app, "app-new"),
     protected_path("account/security/app/remove/", security.remove_app, "app-remove"),
@@ -174,7 +167,6 @@ urlpatterns = [
     protected_path("people/single-sign-on/", provider_answers.overview, "provider-answers"),
     protected_path("people/invite/", account_invitations.invite, "person-invite"),
     protected_path("people/<int:key>/", person.show, "person"),
-    protected_path("people/<int:key>/active/", buttons.PERSON_ACTIVE, "person-active"),
     protected_path("people/<int:key>/deactivate/", recovery.deactivate, "person-deactivate"),
     protected_path("people/<int:key>/reactivate/", recovery.reactivate, "person-reactivate"),
     protected_path("people/<int:key>/invite/", recovery.invite_again, "person-invite-again"),
@@ -192,32 +184,30 @@ urlpatterns = [
     protected_path("access/", access.set_mode, "access"),
     protected_path("set-up/", organisation.set_up, "set-up"),
     protected_path("set-up/hide/", organisation.hide_steps, "set-up-hide"),
-    protected_path("organisation/", buttons.ORGANISATION, "organisation"),
+    protected_path("organisation/", organisation.edit, "organisation"),
     protected_path("organisation/review-dates/", reviews.set_review_periods, "review-periods"),
-    protected_path("organisation/keywords/", buttons.KEYWORD, "mark-keyword"),
+    protected_path("organisation/keywords/", reviews.mark_keyword, "mark-keyword"),
     protected_path("organisation/keywords/remove/", reviews.unmark_keyword, "unmark-keyword"),
-    protected_path("organisation/logo/", buttons.LOGO, "logo"),
+    protected_path("organisation/logo/", organisation.set_logo, "logo"),
     protected_path("organisation/logo/remove/", organisation.remove_logo, "logo-remove"),
-    moved_path("custom-fields/", "organisation#custom-fields", "custom-fields"),
     protected_path("custom-fields/new/", custom_fields.edit, "custom-field-new"),
-    protected_path("custom-fields/<int:key>/", buttons.CUSTOM_FIELD, "custom-field"),
+    protected_path("custom-fields/<int:key>/", custom_fields.edit, "custom-field"),
     protected_path("custom-fields/<int:key>/delete/", custom_fields.delete, "custom-field-delete"),
     protected_path("data-flows/", data_flows.flows, "data-flows"),
     protected_path("data-flows/export.<str:format>", data_flows.export, "data-flows-export"),
     protected_path("attachments/<str:digest>/<any:name>", attachments.download, "attachment"),
     protected_path("diagram-frame/", notes.diagram_frame, "diagram-frame"),
-    protected_path("approval-rules/", buttons.APPROVAL_RULES, "approval-rules"),
+    protected_path("approval-rules/", reviews.reviews_and_checks, "approval-rules"),
+    protected_path("approval-rules/mode/", reviews.set_mode, "review-mode"),
     protected_path("approval-rules/general/", reviews.set_rules, "general-rules"),
     protected_path("approval-rules/new/", approval_rules.edit, "approval-rule-new"),
     protected_path("approval-rules/<int:key>/", approval_rules.edit, "approval-rule"),
     protected_path("connections/", connections.connections, "connections"),
-    moved_path("webhooks/", "connections#webhooks", "webhooks"),
     protected_path("webhooks/new/", webhooks.edit, "webhook-new"),
     protected_path("webhooks/<int:key>/", webhooks.webhook, "webhook"),
     protected_path("webhooks/<int:key>/edit/", webhooks.edit, "webhook-edit"),
     protected_path("webhooks/<int:key>/new-secret/", webhooks.new_secret, "webhook-new-secret"),
     protected_path("webhooks/deliveries/<int:key>/", webhooks.delivery, "delivery"),
-    protected_path("account/tokens/", buttons.NEW_TOKEN, "token-new"),
     protected_path("account/tokens/personal/", account.issue_personal, "token-personal"),
     protected_path("account/tokens/service/", account.issue_service, "token-service"),
     protected_path("account/tokens/<int:key>/rotate/", account.rotate, "token-rotate"),
@@ -232,21 +222,18 @@ urlpatterns = [
     protected_path("imports/<uuid:upload>/source/", imports.source, "import-source"),
     protected_path("integrations/<plain:slug>/", overview.overview, "integration"),
     protected_path("integrations/<plain:slug>/design/", document.document, "design"),
-    protected_path("integrations/<plain:slug>/design/open/", old_addresses.refuse_script, "design-open"),
     protected_path("integrations/<plain:slug>/design/edits/", script_views.receive_edits, "design-edits"),
     protected_path("integrations/<plain:slug>/design/names/", script_views.suggest_names, "design-names"),
     protected_path("integrations/<plain:slug>/design/paste/", prose_views.receive_paste, "design-paste"),
     protected_path("integrations/<plain:slug>/design/people/", prose_views.suggest_people, "design-people"),
     protected_path("integrations/<plain:slug>/design/save/", form_views.save_block, "design-save"),
     protected_path("integrations/<plain:slug>/design/add/", form_views.build_command_view("add"), "design-add"),
-    protected_path("integrations/<plain:slug>/design/keep/", old_addresses.redirect_to_document, "design-keep"),
     protected_path(
         "integrations/<plain:slug>/design/repair/", form_views.build_command_view("repair"), "design-repair"
     ),
     protected_path(
         "integrations/<plain:slug>/design/insert/", form_views.build_command_view("insert"), "design-insert"
     ),
-    moved_path("integrations/<plain:slug>/design/answer/", "design", "design-answer"),
     protected_path("integrations/<plain:slug>/design/take/", form_views.build_command_view("take"), "design-take"),
     protected_path("integrations/<plain:slug>/design/tick/", form_views.build_command_view("tick"), "design-tick"),
     protected_path(
@@ -259,15 +246,10 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/monitoring/charts/", history_charts.chart_data, "chart-data"),
     protected_path("integrations/<plain:slug>/paper.css", document.print_styles, "paper"),
     protected_path("integrations/<plain:slug>/draft/", document.start_draft, "draft-new"),
-    protected_path("integrations/<plain:slug>/edit/", old_addresses.redirect_to_document, "edit-start"),
     protected_path("integrations/<plain:slug>/edit/yaml/", buttons.YAML, "edit-yaml"),
-    protected_path("integrations/<plain:slug>/edit/rename/", old_addresses.redirect_to_document, "edit-rename"),
     protected_path("integrations/<plain:slug>/edit/notes/preview/", notes.preview, "note-preview"),
     protected_path("integrations/<plain:slug>/edit/attachments/new/", attachments.attach, "attachment-new"),
-    protected_path("integrations/<plain:slug>/edit/<str:section>/", old_addresses.redirect_to_document, "edit"),
-    protected_path("integrations/<plain:slug>/edit/<str:section>/autosave/", old_addresses.refuse_autosave, "autosave"),
     protected_path("integrations/<plain:slug>/edit/<str:section>/here/", presence.heartbeat, "here"),
-    protected_path("integrations/<plain:slug>/descriptions/", descriptions.redirect_to_list, "descriptions"),
     protected_path("integrations/<plain:slug>/descriptions/<plain:name>/", descriptions.reference, "description"),
     protected_path(
         "integrations/<plain:slug>/descriptions/<plain:name>/file/", descriptions.download, "description-download"
@@ -276,7 +258,7 @@ urlpatterns = [
         "integrations/<plain:slug>/descriptions/<plain:name>/remove/", descriptions.remove, "description-remove"
     ),
     protected_path("integrations/<plain:slug>/sources/new/", followed_sources.follow, "follow-source"),
-    protected_path("integrations/<plain:slug>/sources/<int:key>/", buttons.FOLLOWED_SOURCE, "followed-source"),
+    protected_path("integrations/<plain:slug>/sources/<int:key>/", followed_sources.read_now, "followed-source"),
     protected_path(
         "integrations/<plain:slug>/sources/<int:key>/unfollow/", followed_sources.unfollow, "unfollow-source"
     ),
@@ -286,7 +268,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/review/", buttons.REVIEW, "review"),
     protected_path("integrations/<plain:slug>/review/carry/<str:role>/", signing.carry, "carry-over"),
     protected_path("integrations/<plain:slug>/review/viewed/", threads.mark_viewed, "review-viewed"),
-    protected_path("integrations/<plain:slug>/comments/", buttons.COMMENTS, "comments"),
+    protected_path("integrations/<plain:slug>/comments/", threads.send_collected, "comments"),
     protected_path("integrations/<plain:slug>/comments/delete/", threads.delete_collected, "comment-delete"),
     protected_path("integrations/<plain:slug>/comments/<int:key>/", comment_versions.list_versions, "sent-comment"),
     protected_path("integrations/<plain:slug>/comments/<int:key>/edit/", comment_versions.edit, "sent-comment-edit"),
@@ -296,7 +278,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/design/comment/", threads.ask, "comment-form"),
     protected_path("integrations/<plain:slug>/threads/", buttons.NEW_THREAD, "thread-new"),
     protected_path("integrations/<plain:slug>/threads/<int:key>/", buttons.THREAD, "thread"),
-    protected_path("integrations/<plain:slug>/proposals/<int:key>/", buttons.SUGGESTION, "proposal"),
+    protected_path("integrations/<plain:slug>/proposals/<int:key>/", threads.apply_suggestion, "proposal"),
     protected_path(
         "integrations/<plain:slug>/proposals/<int:key>/decline/", threads.decline_suggestion, "proposal-decline"
     ),
@@ -312,19 +294,17 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/discard/", corrections.discard, "discard"),
     protected_path("integrations/<plain:slug>/deprecate/", lifecycle.deprecate, "deprecate"),
     protected_path("integrations/<plain:slug>/confirm/", lifecycle.confirm, "confirm"),
-    protected_path("integrations/<plain:slug>/retire/", buttons.RETIRE, "retire"),
+    protected_path("integrations/<plain:slug>/retire/", lifecycle.retire, "retire"),
     protected_path("integrations/<plain:slug>/retire/agree/", lifecycle.agree_to_retire, "retire-agree"),
     protected_path("integrations/<plain:slug>/retire/decline/", lifecycle.decline_retirement, "retire-decline"),
     protected_path("integrations/<plain:slug>/changes/", history.history, "changes"),
-    moved_path("integrations/<plain:slug>/history/", "changes", "history"),
     protected_path("integrations/<plain:slug>/diff/", difference.difference, "diff"),
     protected_path("integrations/<plain:slug>/restore/", history.restore, "restore"),
     protected_path("integrations/<plain:slug>/dead-letters/", sources.sources, "integration-dead-letters"),
     protected_path("integrations/<plain:slug>/dead-letters/new/", sources.new, "source-new"),
-    moved_path("integrations/<plain:slug>/monitoring/", "integration?show=checks#checks", "monitoring"),
     protected_path(
         "integrations/<plain:slug>/monitoring/checks/<plain:environment>/<plain:contract>/",
-        buttons.SYNTHETIC_CHECK,
+        synthetic_checks.edit,
         "synthetic-check",
     ),
     protected_path(
@@ -347,7 +327,6 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/alerts/<int:key>/close/", alerts.close, "alert-close"),
     protected_path("integrations/<plain:slug>/live/", live.live, "live"),
     protected_path("integrations/<plain:slug>/live/connect/", connect.connect, "connect"),
-    moved_path("integrations/<plain:slug>/live/releases/", "changes", "releases"),
     protected_path("integrations/<plain:slug>/live/diff/", releases.diff, "releases-diff"),
     protected_path("integrations/<plain:slug>/live/release/", buttons.RELEASE, "release"),
     protected_path("integrations/<plain:slug>/live/roll-back/", releases.roll_back, "roll-back"),
@@ -367,7 +346,6 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/libraries/<str:name>/file/", dialects.download, "dialect-file"),
     protected_path("integrations/<plain:slug>/exports/", exports.exports, "exports"),
     protected_path("integrations/<plain:slug>/exports/<str:name>/", exports.export, "export"),
-    protected_path("observations/", problems.redirect_observations, "observations"),
     protected_path("systems/<plain:slug>/apis/change/", provider_apis.change, "system-api-change"),
     protected_path("systems/<plain:slug>/apis/deprecate/", provider_apis.deprecate, "system-api-deprecate"),
     protected_path("change-sets/", change_set_pages.change_sets, "change-sets"),
@@ -384,27 +362,22 @@ urlpatterns = [
     protected_path("change-sets/<int:key>/promote/", change_set_moves.promote, "change-set-promote"),
     protected_path("change-sets/<int:key>/roll-back/", change_set_moves.roll_back, "change-set-roll-back"),
     protected_path("change-sets/<int:key>/withdraw/", change_set_moves.withdraw, "change-set-withdraw"),
-    protected_path("observations/calls/", buttons.OBSERVED_CALLS, "observed-calls"),
+    protected_path("observations/calls/", observed_calls.calls, "observed-calls"),
     protected_path("observations/calls/separate/", observed_calls.separate, "observed-name-separate"),
     protected_path("observations/<int:key>/accept/", observation_actions.accept, "observation-accept"),
-    protected_path("observations/decide/", buttons.OBSERVATIONS, "observations-decide"),
+    protected_path("observations/decide/", observation_actions.draft, "observations-decide"),
     protected_path("observations/submit/", observation_actions.draft_and_submit, "observations-submit"),
     protected_path("observations/ignore/", observation_actions.ignore, "observations-ignore"),
-    moved_path("observations/sign/", "change-sets", "sign-adopted"),
-    protected_path("observations/names/", buttons.OBSERVED_NAMES, "observed-names"),
+    protected_path("observations/names/", observation_actions.names, "observed-names"),
     protected_path("observations/names/undo/", observation_actions.undo_name_rule, "observed-name-undo"),
     protected_path("observations/<int:key>/fix/", observation_actions.propose_fix, "observation-fix"),
-    protected_path("observations/<int:key>/names/<str:side>/", buttons.OBSERVED_NAME, "observed-name"),
+    protected_path("observations/<int:key>/names/<str:side>/", observation_actions.match_name, "observed-name"),
     protected_path(
         "observations/<int:key>/names/<str:side>/ignore/", observation_actions.ignore_name, "observed-name-ignore"
     ),
-    moved_path("observations/telemetry/", "connections#telemetry", "telemetry"),
-    protected_path("observations/telemetry/<plain:environment>/", buttons.TELEMETRY, "telemetry-connect"),
+    protected_path("observations/telemetry/<plain:environment>/", telemetry.connect, "telemetry-connect"),
     protected_path(
         "observations/telemetry/<plain:environment>/disconnect/", telemetry.disconnect, "telemetry-disconnect"
-    ),
-    moved_path(
-        "integrations/<plain:slug>/observations/", "integration?show=observed#observed", "integration-observations"
     ),
     protected_path("alerts/set-up/", alert_set_up.set_up_alerts, "alerts-set-up"),
     protected_path("alerts/set-up/token/", alert_set_up.issue_token, "alerts-token"),
@@ -412,19 +385,17 @@ urlpatterns = [
     protected_path(
         "alerts/alertmanager/<plain:environment>/disconnect/", alertmanager.disconnect, "alertmanager-disconnect"
     ),
-    moved_path("alerts/", "problems?source=alerts", "alerts"),
     protected_path("dead-letters/", letters.dead_letters, "dead-letters"),
     protected_path("dead-letters/letters/<int:letter>/", buttons.LETTER, "letter"),
     protected_path("dead-letters/letters/<int:letter>/edit/", letter_edit.edit, "letter-edit"),
     protected_path("dead-letters/letters/<int:letter>/raw/", letter.raw, "letter-raw"),
     protected_path("dead-letters/<int:source>/", buttons.QUEUE, "source"),
-    protected_path("dead-letters/<int:source>/causes/", buttons.CAUSES, "causes-change"),
+    protected_path("dead-letters/<int:source>/causes/", grouping.regroup, "causes-change"),
     protected_path("dead-letters/<int:source>/causes/merge/", grouping.merge, "causes-merge"),
     protected_path("dead-letters/<int:source>/causes/separate/", grouping.separate, "causes-separate"),
     protected_path("dead-letters/<int:source>/causes/<int:group>/", cause.cause, "cause"),
-    protected_path("dead-letters/<int:source>/letters/", buttons.LETTERS, "letters"),
     protected_path("dead-letters/<int:source>/letters/all/", bulk_actions.bulk_action, "letters-all"),
-    protected_path("dead-letters/<int:source>/letters/search/", buttons.LETTER_SEARCH, "letters-search"),
+    protected_path("dead-letters/<int:source>/letters/search/", queue_search.search, "letters-search"),
     protected_path("dead-letters/<int:source>/letters/search/stop/", queue_search.stop_search, "letters-search-stop"),
     protected_path(
         "dead-letters/<int:source>/letters/search/continue/", queue_search.continue_search, "letters-search-continue"
@@ -436,19 +407,18 @@ urlpatterns = [
     protected_path("dead-letters/<int:source>/redrive/", buttons.RETRY, "redrive-new"),
     protected_path("dead-letters/<int:source>/settings/", sources.source_settings, "source-settings"),
     protected_path("dead-letters/<int:source>/conventions/", buttons.CONVENTIONS, "source-conventions"),
-    protected_path("dead-letters/<int:source>/destinations/", buttons.DESTINATIONS, "source-destinations"),
+    protected_path("dead-letters/<int:source>/destinations/", destinations.source_destinations, "source-destinations"),
     protected_path("dead-letters/<int:source>/destinations/remove/", destinations.remove, "destination-remove"),
     protected_path(
         "dead-letters/<int:source>/destinations/remove-alias/", destinations.remove_alias, "destination-alias-remove"
     ),
-    protected_path("dead-letters/<int:source>/look/", buttons.LOOK, "source-look"),
+    protected_path("dead-letters/<int:source>/destinations/repair/", destinations.repair_field, "destination-repair"),
+    protected_path("dead-letters/<int:source>/look/", first_look.look, "source-look"),
     protected_path("dead-letters/<int:source>/take-over/", first_look.take_over, "source-take-over"),
     protected_path("dead-letters/<int:source>/design/", first_look.start_design, "source-design"),
     protected_path("brokers/<int:key>/queues/", buttons.QUEUES, "broker-queues"),
-    moved_path("brokers/", "connections#brokers", "brokers"),
     protected_path("brokers/new/", brokers.edit, "broker-new"),
     protected_path("brokers/<int:key>/", buttons.BROKER, "broker-edit"),
-    moved_path("live/", "problems", "board"),
     protected_path("demo/", demo.panel, "demo"),
     protected_path("landscape/", landscape.landscape, "landscape"),
     protected_path("landscape/mermaid/", landscape.mermaid, "landscape-mermaid"),
@@ -482,12 +452,11 @@ urlpatterns = [
     protected_path("lists/integrations/labels/", buttons.LABELS, "labels"),
     protected_path("lists/integrations/export.<str:format>", list_exports.integrations, "integrations-export"),
     protected_path("lists/<plain:page>/views/", lists.views, "list-views"),
-    protected_path("lists/<plain:page>/views/<int:key>/", buttons.LIST_VIEW, "list-view"),
+    protected_path("lists/<plain:page>/views/<int:key>/", lists.view, "list-view"),
     protected_path("lists/<plain:page>/views/<int:key>/delete/", lists.delete_view, "list-view-delete"),
     protected_path("lists/<plain:page>/default/", lists.set_default, "list-default"),
-    protected_path("lists/<plain:page>/columns/", buttons.LIST_COLUMNS, "list-columns"),
+    protected_path("lists/<plain:page>/columns/", lists.set_columns, "list-columns"),
     protected_path("lists/<plain:page>/columns/reset/", lists.reset_columns, "list-columns-reset"),
-    moved_path("tags/", "organisation#tags", "tags"),
     protected_path("trail/", log.audit_log, "audit-log"),
     protected_path("trail/export.<str:format>", export.audit_log, "audit-log-export"),
     protected_path("withheld/", withholdings.list_withholdings, "withholdings"),
@@ -501,8 +470,10 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/evidence/", verification.evidence, "evidence"),
     protected_path("problems/", problems.problems, "problems"),
     protected_path("problems/self-check/", own_state.show_self_check, "self-check"),
-    moved_path("findings/", "problems?source=findings", "findings"),
     protected_path("rules/", rules.rules, "rules"),
     protected_path("rules/<str:code>/", rules.rule, "rule"),
     protected_path("rules/<path:code>/", rules.house_rule, "rule"),
+    # Mails, chats and the command line of release 0.11.0 have these addresses.
+    protected_path("integrations/<plain:slug>/monitoring/", redirects.redirect_to_checks, "monitoring"),
+    protected_path("integrations/<plain:slug>/descriptions/", redirects.redirect_to_descriptions, "descriptions"),
 ]

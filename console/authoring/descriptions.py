@@ -54,13 +54,6 @@ def build_list_url(slug: str) -> str:
     return reverse("design", args=[slug], fragment="descriptions")
 
 
-@require_safe
-def redirect_to_list(request: PageRequest, slug: str) -> HttpResponse:
-    """Lead to Design. An integration that the user may not see is not found."""
-    query = dict(request.GET.lists())
-    return redirect(reverse("design", args=[subject.find(slug).slug], query=query, fragment="descriptions"))
-
-
 def _build_change_context(draft: Revision, changed: list[Description]) -> dict[str, Any]:
     assert draft.based_on is not None
     assessed = readiness.assess(draft)

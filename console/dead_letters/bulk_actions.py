@@ -65,8 +65,7 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_readable_source(source, by)
     filters = LetterFilters.from_query(request.GET, letter_source)
-    # Released pages link to "park", which also meant setting aside.
-    action = request.GET.get("act", "").replace("park", "archive") or "archive"
+    action = request.GET.get("act") or "archive"
     if action not in ACTION_TEXTS:
         raise Http404("Unknown action.")
     try:

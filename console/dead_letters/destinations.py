@@ -120,7 +120,7 @@ def repair_field(request: PageRequest, source: int) -> HttpResponse:
     letter_source = get_object_or_404(select_sources(), pk=source)
     destinations.use_source_field(letter_source, RetryForm.read(request)["repair"], by=get_user(request))
     messages.success(request, "The body is now sent in the field that it is read from.")
-    return redirect(request.get_full_path())
+    return redirect(reverse("source-destinations", args=[source], query=request.GET))
 
 
 def _list_mismatched(source: DeadLetterSource) -> list[str]:

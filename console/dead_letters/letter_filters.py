@@ -55,12 +55,8 @@ class LetterFilters:
 
     @classmethod
     def from_query(cls, query: QueryDict, source: DeadLetterSource) -> "LetterFilters":
-        """Read the filters from a query. Facts are written as `fact=tenant=nl`; older links have `fact_name` and
-        `fact_value`.
-        """
+        """Read the filters from a query. Facts are written as `fact=tenant=nl`."""
         facts = parse_facts((clean_param(fact, max_length=2 * MAX_LENGTH) for fact in query.getlist("fact")), source)
-        name, value = (clean_param(query.get(key, ""), max_length=MAX_LENGTH) for key in ("fact_name", "fact_value"))
-        facts |= {name: value} if name or value else {}
         texts = {key: clean_param(query.get(key, ""), max_length=MAX_LENGTH) for key in TEXT_FILTERS}
         # A search that is too long is refused, because a part of it would match other messages.
         texts["search"] = re.sub(r"[\t\r\n]", " ", clean_param(query.get("search", ""), 2 * search_terms.MAX_LENGTH))

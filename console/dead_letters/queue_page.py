@@ -5,8 +5,7 @@ from typing import Any
 
 from django.db.models import OuterRef, Subquery
 from django.http import HttpResponse
-from django.shortcuts import get_object_or_404, redirect, render
-from django.urls import reverse
+from django.shortcuts import get_object_or_404, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
@@ -20,7 +19,6 @@ from console.dead_letters import (
     queue_matches,
     queue_rows,
     stale_causes,
-    statuses,
 )
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import MAX_COUNT, find_clauses, get_readable_source
@@ -64,15 +62,6 @@ def queue(request: PageRequest, source: int) -> HttpResponse:
     if request.htmx and "cards" in request.GET:
         return _render_cards(request, get_readable_source(source, get_user(request)))
     return render_page(request, get_object_or_404(DeadLetterSource.objects.with_related(), pk=source))
-
-
-@require_safe
-def redirect_list(request: PageRequest, source: int) -> HttpResponse:
-    """Redirect the list of earlier releases to the queue's page. That list showed all states by default."""
-    letter_source = get_readable_source(source, get_user(request))
-    filters = LetterFilters.from_query(request.GET, letter_source)
-    filters = filters.change(state=filters.state or statuses.ALL)
-    return redirect(f"{reverse('source', args=[source])}?{filters.query}")
 
 
 def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainError | None = None) -> HttpResponse:

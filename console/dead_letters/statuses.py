@@ -78,9 +78,6 @@ def list_conditions(name: str) -> list[Q]:
         return [Q(state=State.PARKED, moved_by__isnull=False), Q(state=State.ARCHIVED)]
     if name == ALL:
         return [~Q(state=State.RETURNED)]
-    if name == "failed_again":
-        # Released exports have this filter.
-        return [Q(state=State.RETURNED)]
     return [Q(state=state) for state, (status, _) in STATUSES.items() if name in (status, state)]
 
 

@@ -22,7 +22,7 @@ ROUTES_BY_PAGE = {
     "design/import-a-document.md#many-integrations-at-once": ("/landscape/import/",),
     "design/import-an-api.md#follow-a-url": (f"{INTEGRATION}/sources/",),
     "design/search.md": ("/search/", "/integrations/", "/systems/", "/topics/", "/events/"),
-    "design/search.md#work-on-many-integrations": ("/lists/", "/tags/"),
+    "design/search.md#work-on-many-integrations": ("/lists/",),
     "design/search.md#see-what-depends-on-a-system": ("/landscape/", "/systems/*/", "/systems/*/down/"),
     "design/versions.md": (f"{INTEGRATION}/changes/", f"{INTEGRATION}/diff/", f"{INTEGRATION}/restore/"),
     "design/versions.md#put-a-draft-aside": (f"{INTEGRATION}/put-aside/",),
@@ -48,7 +48,7 @@ ROUTES_BY_PAGE = {
     "services/connect.md": (f"{INTEGRATION}/live/connect/",),
     "services/install.md": ("/sdk/",),
     "services/generated-files.md": (f"{INTEGRATION}/libraries/",),
-    "on-call/problems.md": ("/problems/", "/live/", "/findings/"),
+    "on-call/problems.md": ("/problems/",),
     "on-call/outage.md#override-live-settings": (f"{INTEGRATION}/live/override/", f"{INTEGRATION}/live/overrides/"),
     "on-call/outage.md#quick-overrides": (
         f"{INTEGRATION}/live/stop-retries/",
@@ -70,7 +70,6 @@ ROUTES_BY_PAGE = {
     "connect/prometheus.md#find-drift": ("/observations/",),
     "connect/prometheus.md#adopt-calls-that-have-no-design": (
         "/observations/calls/",
-        "/observations/sign/",
         "/observations/submit/",
     ),
     "connect/alerts.md": ("/alerts/",),

@@ -6,7 +6,7 @@ from django.http import HttpResponse, HttpResponseRedirect
 from django.shortcuts import render
 from django.views.decorators.http import require_safe
 
-from console.manual import contents, files, moved_pages, pages, search
+from console.manual import contents, files, pages, search
 from console.requests import PageRequest
 
 MAX_QUERY_LENGTH = 100
@@ -16,7 +16,7 @@ MAX_QUERY_LENGTH = 100
 def show_page(request: PageRequest, address: str = "") -> HttpResponse:
     path = files.list_pages().get(address)
     if path is None:
-        return _redirect_to_page(request, address)
+        return _render_missing(request)
     return _render(request, "page", {"page": pages.render_page(path), "part": contents.find_part(request.path)})
 
 
@@ -26,7 +26,10 @@ def send_attachment(request: PageRequest, attachment: str) -> HttpResponse:
     if path := files.list_attachments().get(attachment):
         headers = {"Cache-Control": "max-age=3600"}
         return HttpResponse(files.read_bytes(path), content_type=files.get_content_type(path), headers=headers)
-    return _redirect_to_page(request, attachment.removesuffix(".md"))
+    url = files.find_url(files.list_pages().get(attachment.removesuffix(".md"), ""))
+    if url is None:
+        return _render_missing(request)
+    return HttpResponseRedirect(url)
 
 
 @require_safe
@@ -36,12 +39,8 @@ def search_pages(request: PageRequest) -> HttpResponse:
     return _render(request, "search", {"words": query, "matches": matches, "count": len(matches)})
 
 
-def _redirect_to_page(request: PageRequest, address: str) -> HttpResponse:
-    new_address, separator, anchor = moved_pages.NEW_ADDRESSES.get(address, address).partition("#")
-    url = files.find_url(files.list_pages().get(new_address, ""))
-    if url is None:
-        return _render(request, "missing", {}, status=HTTPStatus.NOT_FOUND)
-    return HttpResponseRedirect(url + separator + anchor)
+def _render_missing(request: PageRequest) -> HttpResponse:
+    return _render(request, "missing", {}, status=HTTPStatus.NOT_FOUND)
 
 
 def _render(

@@ -4,7 +4,6 @@ from typing import Any
 
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
-from django.urls import reverse
 from django.views.decorators.http import require_safe
 
 from console.current_user import get_user
@@ -69,13 +68,3 @@ def _describe_now(board: Board, own_rows: list[Row], *, is_production: bool, by:
         "broken_rows": [row for row in rows if row.worst.is_broken],
         "rows": [row for row in rows if not row.worst.is_broken],
     }
-
-
-@require_safe
-def redirect_observations(request: PageRequest) -> HttpResponse:
-    """Lead from the former lists of what was observed to their sources."""
-    sources: dict[str, str] = {State.UNDESIGNED: "undesigned", State.NOT_OBSERVED: "not-observed"}
-    query = {"source": sources.get(request.GET.get("state", ""), "differences")}
-    if environment := request.GET.get("environment"):
-        query["environment"] = environment
-    return redirect(reverse("problems", query=query))

@@ -86,7 +86,7 @@ def set_rules(request: PageRequest) -> HttpResponse:
         messages.success(request, "Saved. This applies to drafts and new reviews.")
         return redirect("approval-rules")
 
-    return _edit(request, "How strict reviews are", RulesForm, submit, action=reverse("general-rules"))
+    return _edit(request, "How strict reviews are", RulesForm, submit)
 
 
 def set_review_periods(request: PageRequest) -> HttpResponse:
@@ -104,7 +104,6 @@ def _edit(
     title: str,
     form_class: type[forms.Form],
     submit: Callable[[FormData], HttpResponse],
-    action: str = "",
 ) -> HttpResponse:
     """Save one of the page's forms. If it is refused, show that form alone."""
     permissions.require_organisation_editor(get_user(request))
@@ -112,7 +111,7 @@ def _edit(
         return redirect("set-up")
     if request.method != "POST":
         return redirect(reverse("approval-rules", fragment="review-dates"))
-    context = {"title": title, "action": action, "crumb": Link("Reviews and checks", reverse("approval-rules"))}
+    context = {"title": title, "crumb": Link("Reviews and checks", reverse("approval-rules"))}
     return edit_pages.handle(
         request,
         form_pages.TEMPLATE,

@@ -22,7 +22,6 @@ PATHS = {
     "integration-dead-letters": "/integrations/{}/dead-letters/",
     "letter": "/dead-letters/letters/{}/",
     "live": "/integrations/{}/live/",
-    "monitoring": "/integrations/{}/monitoring/",
     "override": "/integrations/{}/live/overrides/{}/",
     "people": "/people/",
     "person": "/people/{}/",
@@ -47,6 +46,10 @@ PATHS = {
 def build_path(page: str, *arguments: object, **query: str) -> str:
     path = PATHS[page].format(*arguments)
     return f"{path}?{urlencode(query)}" if query else path
+
+
+def build_checks_path(slug: str) -> str:
+    return build_path("integration", slug, show="checks") + "#checks"
 
 
 def find_integration_slug(path: str) -> str | None:

@@ -37,7 +37,7 @@ def service(approved, catalog, ada):
 @pytest.mark.parametrize(("ticked", "statuses"), [({"personal-is_read_only": "on"}, (200, 403)), ({}, (200, 201))])
 def test_only_read_only_tokens_are_refused_writes(ann, client, ticked, statuses):
     client.force_login(ann)
-    issued = client.post("/account/tokens/", {"personal-name": "ci", "personal-days": 30, **ticked})
+    issued = client.post("/account/tokens/personal/", {"personal-name": "ci", "personal-days": 30, **ticked})
     assert read_and_write(issued.context["plain"]) == statuses
 
 

@@ -107,20 +107,8 @@ def test_teams_and_data_flows_are_found_from_the_catalog(approved: Integration, 
         assert 'aria-label="Settings"' not in page
 
 
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        ("/access/", "/people/#access"),
-        ("/account/security/", "/account/"),
-        ("/brokers/", "/connections/#brokers"),
-        ("/custom-fields/", "/organisation/#custom-fields"),
-        ("/observations/telemetry/", "/connections/#telemetry"),
-        ("/tags/?cursor=abc", "/organisation/?cursor=abc#tags"),
-        ("/webhooks/", "/connections/#webhooks"),
-    ],
-)
-def test_former_pages_lead_to_their_sections(ann: Person, old: str, new: str) -> None:
-    assert sign_in(ann).get(old)["Location"] == new
+def test_the_access_mode_is_a_section_of_people_and_teams(ann: Person) -> None:
+    assert sign_in(ann).get("/access/")["Location"] == "/people/#access"
 
 
 @pytest.mark.slow

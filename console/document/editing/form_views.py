@@ -8,7 +8,7 @@ from django.views.decorators.http import require_POST
 from pydantic import ValidationError
 
 from console.authoring import drafts
-from console.document import old_addresses, page
+from console.document import page
 from console.document.editing.applying import apply_edit
 from console.document.version_view import VersionView
 from console.forms.action_forms import ActionForm, TextField, TextListField
@@ -38,8 +38,6 @@ def save_block(request: PageRequest, slug: str) -> HttpResponse:
     """Save the values that can be read, and then do what the button says."""
     view = _load_view(request, slug)
     posted = read_posted_form(request.POST, view.version.revision)
-    if request.htmx:
-        return old_addresses.refuse_script(request, slug)
     if posted is None:
         return _refuse_incomplete(view)
     block_place, edit = posted
@@ -82,8 +80,6 @@ def build_command_view(verb: str) -> View:
     @require_POST
     def run_command(request: PageRequest, slug: str) -> HttpResponse:
         view, typed = _load_view(request, slug), CommandForm.read(request)
-        if request.htmx:
-            return old_addresses.refuse_script(request, slug)
         text = "\n".join(typed["text"])
         try:
             edit = Edit(verb=verb, place=typed["at"], text=text)

@@ -10,14 +10,13 @@ from django.utils.text import Truncator
 
 from registry.models import Event, Integration
 from registry.services.audit import event_names
-from registry.support.page_paths import build_path
+from registry.support.page_paths import build_checks_path, build_path
 
 MAX_NOTE_LENGTH = 400
 DISRUPTIONS = ("contract.broken", "contract.recovered", "source.letters_arrived", "file.late")
 PAGES = {
     **dict.fromkeys(("revision", "review", "thread"), ("review", "View review")),
     **dict.fromkeys(("release", "rollout", "override"), ("live", "View live settings")),
-    **dict.fromkeys(("scenario", "check"), ("monitoring", "View monitoring")),
     **dict.fromkeys(("source", "letter", "redrive"), ("integration-dead-letters", "View dead letters")),
 }
 ACTIONS = {
@@ -98,5 +97,8 @@ def _choose_link(event: Event, integration: Integration | None) -> tuple[str, st
         return "View dead letters", build_path("source", match[1])
     if integration is None:
         return "Open the registry", "/"
-    page, action = PAGES.get(event.kind.partition(".")[0], ("integration", "View integration"))
+    subject_kind = event.kind.partition(".")[0]
+    if subject_kind in ("scenario", "check"):
+        return "View monitoring", build_checks_path(integration.slug)
+    page, action = PAGES.get(subject_kind, ("integration", "View integration"))
     return ACTIONS.get(event.kind, action), build_path(page, integration.slug)

@@ -1,6 +1,5 @@
 // The edits that wait for their author. They stay in view at the foot of the window, each with its text.
 
-import { unsentText } from "../unsent-text.js";
 import { controls } from "./controls.js";
 import { editQueue } from "./edit-queue.js";
 import { fields } from "./fields.js";
@@ -131,16 +130,5 @@ export const decisions = {
 
   resend({ typed, verb, place, text, answers, label, turn, seen_edits }, changes) {
     editQueue.add({ typed, verb, place, text, answers, label, turn, seen_edits, ...changes });
-  },
-
-  // Release 0.5.0 kept whole forms, by position. Their text can only be copied.
-  adoptOldForms() {
-    for (const key of unsentText.inBrowser.listKeys(editQueue.prefix.replace("edit:", "unsaved-block:"))) {
-      const { title, body } = unsentText.inBrowser.read(key) ?? {};
-      const texts = [...new URLSearchParams(body)].filter(([name, text]) => text && name.includes("."));
-      const problem = { reason: "unreadable", message: "has text from before an upgrade. Copy what you need." };
-      const edit = editQueue.add({ place: "", label: title, text: texts.map(([, text]) => text).join("\n"), problem });
-      if (edit.isKept) unsentText.inBrowser.write(key, null);
-    }
   },
 };

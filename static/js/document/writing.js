@@ -360,7 +360,6 @@ setInterval(() => document.hidden || syncing.followOthers(), writing.POLL_MS);
 documentPage.redraw = () => syncing.ask("page");
 documentPage.replace = (fresh) => fields.keepFocus(() => syncing.replace(documentPage.root, fresh));
 editQueue.load();
-decisions.adoptOldForms();
 for (const block of documentPage.root.querySelectorAll(".is-open")) writing.adoptForm(block);
 syncing.send();
 syncing.poll();

@@ -62,8 +62,8 @@ def test_theme_change_never_redirects_to_another_site(by_ann: Client) -> None:
 
 
 def test_a_personal_token_is_shown_once(by_ann: Client, ann: Person) -> None:
-    form_data = {"kind": "personal", "personal-name": "laptop", "personal-days": "90"}
-    page = by_ann.post(reverse("token-new"), form_data)
+    form_data = {"personal-name": "laptop", "personal-days": "90"}
+    page = by_ann.post(reverse("token-personal"), form_data)
     secrets = re.findall(r"reg_[0-9a-z]{8}_[\w-]{43}", page.content.decode())
     assert len(secrets) == 1
     token = tokens.find(secrets[0])
@@ -78,7 +78,6 @@ def test_a_service_token_is_issued_by_administrators_only(
     client: Client, ann: Person, ada: Person, catalog: landscape.Catalog
 ) -> None:
     form_data = {
-        "kind": "service",
         "service-name": "order service in staging",
         "service-system": "order-service",
         "service-environment": str(catalog.environments["staging"].pk),
@@ -86,9 +85,9 @@ def test_a_service_token_is_issued_by_administrators_only(
     }
     client.force_login(ann)
     assert "New service token" not in client.get(reverse("account")).content.decode()
-    assert client.post(reverse("token-new"), form_data).status_code == 403
+    assert client.post(reverse("token-service"), form_data).status_code == 403
     client.force_login(ada)
-    assert client.post(reverse("token-new"), form_data).status_code == 200
+    assert client.post(reverse("token-service"), form_data).status_code == 200
     token = Token.objects.get()
     assert (token.system, token.environment, token.expires_at) == (
         catalog.systems["order-service"],
@@ -99,7 +98,7 @@ def test_a_service_token_is_issued_by_administrators_only(
 
 @pytest.mark.parametrize("name", ["", "a" * 101, "a\x00b"])
 def test_a_token_with_an_odd_name_is_refused_beside_the_field(by_ann: Client, name: str) -> None:
-    response = by_ann.post(reverse("token-new"), {"kind": "personal", "personal-name": name, "personal-days": "30"})
+    response = by_ann.post(reverse("token-personal"), {"personal-name": name, "personal-days": "30"})
     assert response.status_code == 400
     assert "errorlist" in response.content.decode()
     assert not Token.objects.exists()

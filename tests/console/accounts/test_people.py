@@ -47,7 +47,7 @@ def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, 
 
 def test_only_administrators_manage_people(ann, zoe):
     client = sign_in(ann)
-    for page in ("invite/", f"{ann.pk}/", f"{zoe.pk}/active/", f"{zoe.pk}/invite/"):
+    for page in ("invite/", f"{ann.pk}/", f"{zoe.pk}/deactivate/", f"{zoe.pk}/invite/"):
         assert client.post(f"/people/{page}", NINA | {"roles": "administrators"}).status_code == 403
 
 
@@ -84,9 +84,9 @@ def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
     submit_password(client, "ann")
     script = Client(headers={"Authorization": f"Bearer {tokens.issue_personal(name='CI', person=ann, by=ann)[1]}"})
     assert script.get("/api/v1/integrations").status_code == 200
-    sign_in(ada).post(f"/people/{ann.pk}/active/")
+    sign_in(ada).post(f"/people/{ann.pk}/deactivate/")
     assert (script.get("/api/v1/integrations").status_code, submit_password(Client(), "ann").status_code) == (401, 400)
-    sign_in(ada).post(f"/people/{ann.pk}/active/", {"reactivate": "1"})
+    sign_in(ada).post(f"/people/{ann.pk}/reactivate/")
     assert not is_signed_in(client)
     assert submit_password(client, "ann").status_code == 302
 

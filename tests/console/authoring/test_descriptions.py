@@ -27,7 +27,6 @@ def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
     preview = upload(client, f"{HOME}/import/", PAYMENTS).url
     assert "dryRun" in text(client.get(f"/imports/{Upload.objects.get().pk}/source/?file=api/paths/payments.yaml"))
     client.post(preview, form(client.get(preview)) | {"create": "1"})
-    assert client.get(f"{HOME}/descriptions/")["Location"] == f"{HOME}/design/#descriptions"
     assert "3 files" in text(client.get(f"{HOME}/design/"))
     with QueryLimit(10):
         assert "<strong>money</strong> &lt;script&gt;" in client.get(API).text
@@ -72,7 +71,7 @@ def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_hos
     assert Review.objects.open().get().version == "1.1"
     key = FollowedSource.objects.get().pk
     with QueryLimit(15):
-        client.post(f"{HOME}/sources/{key}/", {"stop": "1"})
+        client.post(f"{HOME}/sources/{key}/unfollow/")
     assert not FollowedSource.objects.exists()
 
 

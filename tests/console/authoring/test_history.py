@@ -48,11 +48,11 @@ def test_an_environment_shows_its_roll_backs_and_overrides(
     staging = Environment.objects.get(slug="staging")
     releases.roll_back(second.releases.get(environment=staging, number=1), by=zoe, reason="Too slow")
     overrides.begin(second, staging, patch=PATCH, reason="The bank is down", by=oncall)
-    page = text(by_ann.get(f"{BASE}/live/releases/?environment=staging", follow=True))
+    page = text(by_ann.get(f"{BASE}/changes/?environment=staging"))
     assert page.index("An override started in Staging") < page.index("Rolled back to 1.0 in Staging just now by Zoe")
     assert page.count("Live now in Staging") == 1
     assert "was approved" not in page
-    assert "Live now in Local and Production" in text(by_ann.get(f"{BASE}/history/", follow=True))
+    assert "Live now in Local and Production" in text(by_ann.get(f"{BASE}/changes/"))
 
 
 @pytest.mark.slow

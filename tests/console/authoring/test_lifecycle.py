@@ -107,7 +107,7 @@ def test_a_critical_integration_is_retired_by_two_people(client: Client, ann, zo
             lifecycle.agree_to_retire(critical, by=person)
     client.force_login(zoe)
     assert "/retire/agree/" in client.get(RETIRE_URL).content.decode()
-    client.post(RETIRE_URL, {"act": "agree"})
+    client.post(f"{RETIRE_URL}agree/")
     critical.refresh_from_db()
     assert (critical.state, critical.retirement_requested_at) == ("retired", None)
     assert Event.objects.get(kind="integration.retired").details["requested_by"] == "ann"

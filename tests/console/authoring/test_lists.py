@@ -118,7 +118,7 @@ def test_chosen_columns_are_remembered_and_put_into_the_address(by_ann: Client, 
     assert response["Location"] == f"{LIST}?state=retired&columns=tags%2Cowner"
     assert by_ann.get(f"{LIST}?state=active")["Location"] == f"{LIST}?state=active&columns=tags%2Cowner"
     assert by_ann.get(f"{LIST}?state=active&columns=type").status_code == 200
-    by_ann.post("/lists/integrations/columns/", {"query": "", "usual": ""})
+    by_ann.post("/lists/integrations/columns/reset/", {"query": ""})
     assert by_ann.get(f"{LIST}?state=active").status_code == 200
 
 
@@ -139,7 +139,7 @@ def test_owner_renames_shares_and_deletes_a_view(by_ann: Client, ann: Person) ->
     edit(by_ann, address, {"name": "Three", "is_shared": "on"}, page=VIEWS)
     view.refresh_from_db()
     assert (view.name, view.is_shared) == ("Three", True)
-    by_ann.post(address, {"act": "delete"})
+    by_ann.post(f"{address}delete/")
     assert list(SavedView.objects.values_list("name", flat=True)) == ["Two"]
 
 
@@ -150,7 +150,7 @@ def test_others_cannot_see_private_views_or_change_shared_views(by_ann: Client, 
     assert "Shared by Cora Cole" in text(by_ann.get(VIEWS))
     assert by_ann.post(f"{VIEWS}{private.pk}/", {"name": "x"}).status_code == 404
     assert by_ann.post(f"{VIEWS}{shared.pk}/", {"name": "x"}).status_code == 403
-    assert by_ann.post(f"{VIEWS}{shared.pk}/", {"act": "delete"}).status_code == 403
+    assert by_ann.post(f"{VIEWS}{shared.pk}/delete/").status_code == 403
     assert by_ann.post("/lists/integrations/default/", {"view": str(private.pk)}).status_code == 404
     assert by_ann.get("/lists/nothing/views/").status_code == 404
 

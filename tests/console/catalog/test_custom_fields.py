@@ -89,7 +89,7 @@ def test_a_field_of_systems_is_defined_filled_and_deleted_in_the_console(catalog
     browser.post(editor, values | {"custom_fields.tier": "Gold"})
     assert "Tier Gold" in text(browser.get("/systems/order-service/"))
     assert "Payment Service" not in text(browser.get("/systems/?cf_tier=Gold"))
-    browser.post(f"/custom-fields/{CustomField.objects.get().pk}/", {"delete": "1"})
+    browser.post(f"/custom-fields/{CustomField.objects.get().pk}/delete/")
     assert System.objects.get(slug="order-service").custom_fields == {}
 
 

@@ -109,7 +109,7 @@ def build_url(page: str, dead: DeadLetter, job: RedriveJob) -> str:
         "letters-of-group": reverse("source", args=source, query={"group": dead.group_id}),
         "letter": reverse("letter", args=[job.items.get().letter_id]),
         "letter-edit": reverse("letter-edit", args=[dead.pk]),
-        "letters-all": reverse("letters-all", args=source, query={"group": dead.group_id, "act": "park"}),
+        "letters-all": reverse("letters-all", args=source, query={"group": dead.group_id, "act": "archive"}),
         "redrive-new": reverse("redrive-new", args=source, query={"group": dead.group_id}),
         "redrives": reverse("redrives"),
         "redrive": reverse("redrive", args=[job.pk]),

@@ -54,7 +54,6 @@ FILTER_CASES: dict[str, tuple[dict[str, str | list[str]], str]] = {
     "words": ({"q": "bank clo"}, "Error, ID or key: bank clo"),
     "fact": ({"fact": "tenant=nl"}, "tenant: nl"),
     "facts": ({"fact": ["tenant=nl", "a=b=c=d"]}, "a=b: c=d"),
-    "a fact typed": ({"fact": "tenant=nl", "fact_name": "x-region", "fact_value": "eu west"}, "x-region: eu west"),
 }
 
 
@@ -97,8 +96,6 @@ INVALID_FILTERS: list[tuple[dict[str, str], str]] = [
     ({"q": "ab"}, "q"),
     ({"fact": "order=1"}, "facts.order"),
     ({"fact": "tenant"}, "facts.tenant"),
-    ({"fact_name": "tenant"}, "facts.tenant"),
-    ({"fact_value": "nl"}, "facts."),
     ({"error_class": "\x07"}, "error_class"),
 ]
 

@@ -73,6 +73,18 @@ def test_masks_hold_inside_an_entry_of_watermill(queue, field, mask, secret):
     assert read_count(queue.open(search=secret)) == 0
 
 
+def test_a_destinations_field_is_repaired_on_its_page(queue):
+    queue.configure(place_kind="payload")
+    queue.allow()
+    url = reverse("source-destinations", args=[queue.key])
+    page = queue.browser.get(url)
+    assert "may get empty messages" in text(page)
+    [form] = select(page, "form:has(button[name=repair])")
+    page = queue.browser.post(form["action"], {"repair": queue.topic}, follow=True)
+    assert page.redirect_chain == [(url, 302)]
+    assert "may get empty messages" not in text(page)
+
+
 def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mallory):
     queue.configure(place_kind="payload")
     queue.allow()

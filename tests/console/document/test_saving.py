@@ -251,15 +251,6 @@ def test_a_script_is_told_that_the_session_has_ended(client, draft):
     assert client.post(f"{DESIGN}save/").status_code == 302
 
 
-def test_a_chapter_form_from_before_an_upgrade_is_told_that_nothing_was_saved(draft, ann):
-    client, url = sign_in(ann), "/integrations/orders-to-payments/edit/sla/"
-    assert client.post(f"{url}autosave/", {"sla.rto": "1h"}).json()["state"] == "refused"
-    for action in ("open", "save", "undo"):
-        assert "before an upgrade" in client.post(f"{DESIGN}{action}/", headers=SCRIPT).json()["message"]
-    assert "Nothing was saved" in client.post(url, {"sla.rto": "1h"}, follow=True).text
-    assert load_revision().etag == draft.etag
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("url", [f"{DESIGN}save/", "/integrations/orders-to-payments/edit/yaml/"])
 def test_oversized_form_returns_413_with_a_message(draft, ann, url):

@@ -108,7 +108,7 @@ def test_invalid_comment_is_refused_and_keeps_the_input(
 def test_a_declined_value_stays_in_the_thread(by_cora: Client, review: Review, ann: Person) -> None:
     post_comment(by_cora, propose="on", value="1")
     comment = Comment.objects.get()
-    sign_in(ann).post(f"/integrations/orders-to-payments/proposals/{comment.pk}/", {"decline": "1"})
+    sign_in(ann).post(f"/integrations/orders-to-payments/proposals/{comment.pk}/decline/")
     assert "Declined by Ann Archer" in get_html(by_cora.get(REVIEW_URL))
 
 

@@ -17,10 +17,9 @@ pytestmark = pytest.mark.quick
 PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
 
 
-def test_the_old_address_leads_to_checks_and_files(approved: Integration, client: Client, mallory: Person) -> None:
+def test_checks_and_files_link_to_the_alerts(approved: Integration, client: Client, mallory: Person) -> None:
     client.force_login(mallory)
-    response = client.get(reverse("monitoring", args=[approved.slug]), follow=True)
-    assert response.redirect_chain == [(f"{PAGE}#checks", 302)]
+    response = client.get(PAGE)
     assert "Unknown" not in text(response)
     alerts_url = reverse("integration-alerts", args=[approved.slug])
     assert f'href="{alerts_url}' in response.content.decode()

@@ -29,7 +29,7 @@ def observed(approved):
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
     assert "Not set up: No Prometheus is connected" in text(sign_in(ann).get("/problems/?source=differences"))
-    assert "Nothing to compare yet" in text(sign_in(ann).get(f"{PAYMENTS}/observations/", follow=True))
+    assert "Nothing to compare yet" in text(sign_in(ann).get(f"{PAYMENTS}/?show=observed"))
 
 
 @pytest.mark.slow
@@ -122,10 +122,10 @@ def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
 @pytest.mark.slow
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     keys = select_all()
-    browser, posted = sign_in(ann), {"submit": "", "selected": keys}
-    page = browser.post("/observations/decide/", posted, follow=True)
+    browser, posted = sign_in(ann), {"selected": keys}
+    page = browser.post("/observations/submit/", posted, follow=True)
     assert text(page).count("of the providers” is missing") == 1 and page.context["selected_keys"] == set(keys)
-    page = browser.post("/observations/decide/", posted | {"consumer_team": "payments"}, follow=True)
+    page = browser.post("/observations/submit/", posted | {"consumer_team": "payments"}, follow=True)
     assert "and 1 more: Criticality is not stated." in text(page) and "2 of 2 drafted." in text(page)
 
 
@@ -143,9 +143,9 @@ def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
 @pytest.mark.slow
 def test_ignoring_can_be_undone(observed, ann):
     browser = sign_in(ann)
-    page = browser.post("/observations/decide/", {"ignore": Observation.objects.get(consumer="cron").pk}, follow=True)
+    page = browser.post("/observations/ignore/", {"ignore": Observation.objects.get(consumer="cron").pk}, follow=True)
     assert "cron" not in text(page)
-    browser.post("/observations/names/", {"undo": NameRule.objects.get(name="cron", callee="payments.example").pk})
+    browser.post("/observations/names/undo/", {"undo": NameRule.objects.get(name="cron", callee="payments.example").pk})
     assert not NameRule.objects.exists()
 
 
@@ -190,7 +190,7 @@ def test_the_form_names_problems_and_never_shows_the_secret(ada, ann):
     sign_in(ada).post(url, settings | {"url": "https://prometheus.example.com/"})
     assert b"open-up" not in sign_in(ada).get(url).content
     assert "Prometheus hasn't been read yet. Entries may be missing." in text(sign_in(ann).get("/problems/"))
-    sign_in(ada).post(url, {"disconnect": ""})
+    sign_in(ada).post(f"{url}disconnect/")
     assert not TelemetryServer.objects.exists()
 
 

@@ -29,7 +29,7 @@ def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration
     assert "https://payments.example.com/v1/payments/pay_1" in text(client.get(PAGE))
     assert 'value="/payments/pay_1"' in client.get(FORM).content.decode()
     older_tab = form(client.get(FORM))
-    client.post(FORM, {"act": "stop"})
+    client.post(f"{FORM}stop/")
     assert client.post(FORM, older_tab).status_code == 409
     assert SyntheticCheck.objects.get().due_at is None
 

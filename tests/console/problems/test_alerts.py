@@ -12,7 +12,7 @@ def test_firing_alerts_are_problems_and_ended_ones_are_kept(approved: Integratio
     create_alert(approved, "Newer", hours=2)
     create_alert(approved, "Older", hours=5)
     create_alert(approved, "Forgotten", hours=60, seen_hours=30)
-    page = sign_in(mallory).get("/alerts/", follow=True)
+    page = sign_in(mallory).get("/problems/?source=alerts")
     assert [row.title for row in page.context["rows"]] == ["Older: Orders to payments", "Newer: Orders to payments"]
     assert "Older &lt;b&gt;now" in page.content.decode()
     ended = text(sign_in(mallory).get(reverse("problems"), {"source": "ended-alerts"}))

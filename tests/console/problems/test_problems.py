@@ -178,19 +178,8 @@ def test_external_people_only_see_their_own_problems(approved):
     assert approved.name not in text(sign_in(erik).get("/"))
 
 
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        ("/live/", "/problems/"),
-        ("/alerts/", "/problems/?source=alerts"),
-        ("/findings/?rule=chain-retries", "/problems/?rule=chain-retries&source=findings"),
-        ("/observations/?state=undesigned&environment=staging", "/problems/?source=undesigned&environment=staging"),
-        ("/observations/?state=silent", "/problems/?source=differences"),
-        ("/notices/", "/?show=earlier"),
-    ],
-)
-def test_old_addresses_lead_to_the_new_places(mallory, old, new):
-    assert sign_in(mallory).get(old)["Location"] == new
+def test_notices_are_listed_in_the_inbox(mallory):
+    assert sign_in(mallory).get("/notices/")["Location"] == "/?show=earlier"
 
 
 @pytest.mark.slow

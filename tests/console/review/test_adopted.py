@@ -44,7 +44,7 @@ def test_each_person_signs_all_with_one_password(ann, cora, paul, ivy, zoe):
     draft = bank.revisions.get()
     revisions.save(draft, draft.document | {"sla": {"availability_percent": "98.76"}}, by=ann, if_match=draft.etag)
     adopting.submit([bank, *others], by=ann)
-    assert "Adopted designs" in text(sign_in(ann).get("/observations/sign/", follow=True))
+    assert "Adopted designs" in text(sign_in(ann).get("/change-sets/"))
     documents = [text(steps.open_page(ann, f"?read={integration.slug}")) for integration in (bank, *others)]
     assert ["98.76" in document for document in documents] == [True, False, False]
     steps.sign_all(ann, cora, paul, ivy, zoe)

@@ -16,8 +16,8 @@ LATER = {"change_note": "Changed.", "later": "1"}
 
 
 def test_only_an_administrator_chooses_the_rules(catalog, ada, ann):
-    choice = {"set_rules": "1", "short_review": "wording"}
-    assert sign_in(ann).post("/approval-rules/", choice).status_code == 403
+    choice = {"short_review": "wording"}
+    assert sign_in(ann).post("/approval-rules/general/", choice).status_code == 403
     assert str(RulesForm.base_fields["requires_completeness"].label) in text(sign_in(ann).get("/approval-rules/"))
     assert "At most the author and one approver" in text(
         edit(sign_in(ada), "/approval-rules/general/", choice, follow=True, page="/approval-rules/")

@@ -49,10 +49,10 @@ def test_pending_comments_are_sent_together_with_a_single_notice(review: Review,
 def test_only_the_writer_deletes_a_pending_comment(review: Review, cora: Person, paul: Person) -> None:
     post_pending_comment(sign_in(cora))
     pending_comment = PendingComment.objects.get()
-    sign_in(paul).post(COMMENTS, {"remove": str(pending_comment.pk)})
-    sign_in(cora).post(COMMENTS, {"remove": "\x00"})
+    sign_in(paul).post(f"{COMMENTS}delete/", {"remove": str(pending_comment.pk)})
+    sign_in(cora).post(f"{COMMENTS}delete/", {"remove": "\x00"})
     assert PendingComment.objects.exists()
-    sign_in(cora).post(COMMENTS, {"remove": str(pending_comment.pk)})
+    sign_in(cora).post(f"{COMMENTS}delete/", {"remove": str(pending_comment.pk)})
     assert not PendingComment.objects.exists()
 
 

@@ -134,18 +134,16 @@ def test_an_invitation_without_a_mail_server_says_where_it_is(set_up, settings, 
 def test_the_organisation_page_changes_the_mode(set_up):
     with QueryLimit(10):
         set_up.get("/organisation/")
-    page = edit(
-        set_up, "/organisation/", {"name": "Acme", "review_mode": "one_approver"}, follow=True, page="/approval-rules/"
-    )
+    page = edit(set_up, "/approval-rules/mode/", {"review_mode": "one_approver"}, follow=True, page="/approval-rules/")
     assert "Who signs Author and one approver" in text(page)
 
 
 def test_the_name_and_the_review_mode_are_saved_apart(set_up):
-    edit(set_up, "/organisation/", {"review_mode": "five_roles"}, page="/approval-rules/")
+    edit(set_up, "/approval-rules/mode/", {"review_mode": "five_roles"}, page="/approval-rules/")
     edit(set_up, "/organisation/", {"name": "Renamed"})
     assert Organisation.objects.values_list("name", "review_mode").get() == ("Renamed", "five_roles")
-    edit(set_up, "/organisation/", {"review_mode": "one_approver"}, page="/approval-rules/")
-    assert set_up.post("/organisation/", {"review_mode": "nobody"}).status_code == 400
+    edit(set_up, "/approval-rules/mode/", {"review_mode": "one_approver"}, page="/approval-rules/")
+    assert set_up.post("/approval-rules/mode/", {"review_mode": "nobody"}).status_code == 400
     assert Organisation.objects.values_list("name", "review_mode").get() == ("Renamed", "one_approver")
 
 
@@ -274,7 +272,7 @@ def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("url", "action", "prefix"), [(CONNECT, CONNECT, ""), ("/account/", "/account/tokens/", "service-")]
+    ("url", "action", "prefix"), [(CONNECT, CONNECT, ""), ("/account/", "/account/tokens/service/", "service-")]
 )
 def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
     browser = sign_in(ada)
@@ -283,7 +281,7 @@ def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
     def fill_in():
         csrf_field = re.findall(r'name="csrfmiddlewaretoken" value="(\w+)"', browser.get(url).text)[0]
         token = {"name": "A", "system": "order-service", "environment": environment, "days": "90"}
-        return {prefix + name: token[name] for name in token} | {"kind": "service", "csrfmiddlewaretoken": csrf_field}
+        return {prefix + name: token[name] for name in token} | {"csrfmiddlewaretoken": csrf_field}
 
     fields = fill_in()
     browser.post(action, fields)

@@ -156,15 +156,15 @@ def test_merged_causes_take_future_messages_until_they_are_separated(source, onc
     first, second = (letter.group for letter in collect(source, 0, 1))
     with pytest.raises(NotAllowed):
         causes.merge(first, second, by=mallory)
-    client, url = sign_in(oncall), reverse("causes-change", args=[source.pk])
+    client = sign_in(oncall)
     assert "Merge into" in text(client.get(reverse("cause", args=[source.pk, first.pk])))
-    client.post(url, {"act": "merge", "group": first.pk, "into": second.pk})
+    client.post(reverse("causes-merge", args=[source.pk]), {"group": first.pk, "into": second.pk})
     collect(source, 0)
     assert count_by_group(source) == [(3, 3, 3)]
     assert client.get(reverse("cause", args=[source.pk, first.pk]))["Location"].endswith(f"/{second.pk}/")
     with pytest.raises(Conflict, match="not two separate causes"):
         causes.merge(second, first, by=oncall)
-    client.post(url, {"act": "separate", "group": second.pk})
+    client.post(reverse("causes-separate", args=[source.pk]), {"group": second.pk})
     refreshing.refresh_all()
     assert count_by_group(source) == [(2, 2, 2), (1, 1, 1)]
 

@@ -10,7 +10,7 @@ from registry.services.monitoring import outages
 from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.services.monitoring.promises import promise
 from registry.services.monitoring.promises.testing import judge_check
-from registry.support.page_paths import build_path
+from registry.support.page_paths import build_checks_path
 from registry.telemetry.current import Reading
 
 _STATES = {promise.State.FAILS: State.FAILING, promise.State.HOLDS: State.CALM}
@@ -36,7 +36,7 @@ def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom
             group_name=caller.provider.name,
             name=f"{check.integration.name}, the check of {check.contract}",
             problem="Its last run failed.",
-            page=build_path("monitoring", check.integration.slug),
+            page=build_checks_path(check.integration.slug),
             integration=check.integration,
             system_slugs=(caller.consumer.slug, caller.provider.slug),
         )

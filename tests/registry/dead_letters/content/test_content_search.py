@@ -81,10 +81,10 @@ def test_a_large_search_continues_in_the_worker_and_can_be_stopped(source, ann, 
     assert "Searched 2 of 5" in text(client.get(search_url, headers={"HX-Request": "true"}))
     with pytest.raises(Invalid, match="was not searched in 3 messages"):
         Selector(body="A-1").select(source)
-    assert client.post(search_url, {"act": "stop"})["Location"] == list_url
+    assert client.post(reverse("letters-search-stop", args=[source.pk]) + query)["Location"] == list_url
     content_search.continue_searches()
     assert "It was stopped before the oldest 3." in text(client.get(list_url))
-    client.post(search_url, {"act": "continue"})
+    client.post(reverse("letters-search-continue", args=[source.pk]) + query)
     content_search.continue_searches()
     assert client.get(search_url, headers={"HX-Request": "true"})["HX-Refresh"] == "true"
     assert Selector(body="A-1").select(source).count() == 5

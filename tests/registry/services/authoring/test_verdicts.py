@@ -319,7 +319,7 @@ def test_administrator_marks_an_extension_as_documentation_from_the_verdict(judg
     assert "x-quota" in remaining
 
     submit(draft, ann)
-    client.post("/organisation/keywords/", {"keyword": "x-owner", "unmark": "1"})
+    client.post("/organisation/keywords/remove/", {"keyword": "x-owner"})
     client.post("/organisation/keywords/", {"keyword": "x-quota"})
     assert Organisation.objects.get().documentation_keywords == ["x-quota"]
     assert verdicts.judge_draft(draft.based_on, Revision.objects.latest("number")).not_compared == [remaining]

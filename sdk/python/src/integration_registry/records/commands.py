@@ -136,7 +136,7 @@ def sync(api: Api, args: Namespace) -> int:
         print(reports.printable(line))
     if _is_harmless(result):
         print("Harmless: no change from the approved version breaks a recorded consumer.")
-    print(f"{api.origin}/integrations/{args.integration}/descriptions/")
+    print(f"{api.origin}/integrations/{args.integration}/design/#descriptions")
     return int(args.fail_on == "breaking" and bool(result["breaking_changes"]))
 
 

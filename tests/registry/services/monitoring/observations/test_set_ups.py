@@ -309,7 +309,8 @@ def test_a_figure_can_be_checked_and_a_name_taken_out(observe, prometheus, ann, 
     query = page.context["parts"][0]["queries"]["Failed"]
     [series] = httpx.post(f"{prometheus}/api/v1/query", data={"query": query, "time": NOW_S}).json()["data"]["result"]
     assert round(60 * float(series["value"][1])) == 10
-    assert "It is not the system" in text(browser.post(url, {"separate": PROVIDER}, follow=True))
+    separate_url = reverse("observed-name-separate")
+    assert "It is not the system" in text(browser.post(separate_url, {"separate": PROVIDER}, follow=True))
     comparing.compare(at=NOW)
     assert list_entries("different", "kind") == [] and len(list_entries("undesigned", "provider")) == 1
 
