@@ -37,11 +37,8 @@ class ChangeSetEntry(models.Model):
     """One record of a change set."""
 
     change_set = models.ForeignKey(ChangeSet, on_delete=models.CASCADE, related_name="entries")
-    # Without constraints, because release 0.5.0 deleted proposals and didn't know this table.
-    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, db_constraint=False, related_name="+")
-    review = models.OneToOneField(
-        Review, on_delete=models.DO_NOTHING, db_constraint=False, null=True, related_name="change_set_entry"
-    )
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
+    review = models.OneToOneField(Review, on_delete=models.PROTECT, null=True, related_name="change_set_entry")
     edits = models.JSONField(default=list)
     summary = models.JSONField(default=dict)
     """What changes, in words."""
@@ -93,7 +90,7 @@ class ChangeSetRun(models.Model):
     origin = models.JSONField(default=dict)
     """The address and the ID of the request, for the audit log."""
     token_prefix = models.CharField(max_length=12, blank=True, db_default="")
-    """The token of that request. It is not in `origin`, where a worker of the last release would fail on it."""
+    """The token of that request."""
     requested_at = models.DateTimeField()
     finished_at = models.DateTimeField(null=True)
 

@@ -31,8 +31,7 @@ class Notice(models.Model):
 class InboxWatch(models.Model):
     """A person's tasks at the last check, so that each is announced once."""
 
-    # Without a constraint, because release 0.8.0 didn't know this table.
-    person = models.OneToOneField(Person, on_delete=models.CASCADE, related_name="+", db_constraint=False)
+    person = models.OneToOneField(Person, on_delete=models.CASCADE, related_name="+")
     looked_at = models.DateTimeField()
     known_tasks = models.JSONField(default=dict)
     """For the key of each task, the Unix time until which it stays known if it disappears."""

@@ -65,10 +65,7 @@ class Handover(models.Model):
     A trigger applies it to each new row of `IndexedParty`.
     """
 
-    # Without a constraint, because release 0.5.0 didn't know this table when it deleted a proposal.
-    integration = models.ForeignKey(
-        Integration, on_delete=models.CASCADE, related_name="handovers", db_constraint=False, db_index=False
-    )
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="handovers", db_index=False)
     system_slug = models.CharField(max_length=100, blank=True)
     named_team_slug = models.CharField(max_length=100, blank=True, db_index=True)
     team_slug = models.CharField(max_length=100)

@@ -91,7 +91,6 @@ class Person(AbstractUser):
     )
     is_machine = models.BooleanField(default=False, db_default=False, editable=False)
     """Whether the account belongs to a pipeline. It only uses tokens, and never signs."""
-    # Release 0.2.0 joined this table in SQL that named another table's `owner_id` without its table.
     owner = models.ForeignKey(
         "self",
         on_delete=models.PROTECT,

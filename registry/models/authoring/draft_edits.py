@@ -24,10 +24,7 @@ class DraftEdit(models.Model):
         PASSED_OVER = "passed_over"
         """It couldn't be undone, because a colleague has built on it."""
 
-    # Without a constraint, because release 0.5.0 had to be able to discard a draft during an upgrade.
-    revision = models.ForeignKey(
-        Revision, on_delete=models.CASCADE, related_name="edits", db_constraint=False, db_index=False
-    )
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="edits", db_index=False)
     number = models.PositiveIntegerField()
     by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     at = models.DateTimeField()

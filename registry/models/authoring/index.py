@@ -120,10 +120,7 @@ class IndexedSystemQuerySet(IndexQuerySet):
 class IndexedSystem(models.Model):
     """An `Involvement` of a system, as a party or otherwise. Unlike `IndexedParty`, it gives nobody a right."""
 
-    # The migration's own constraint cascades, so that the previous release can discard drafts during an upgrade.
-    revision = models.ForeignKey(
-        Revision, on_delete=models.CASCADE, related_name="indexed_systems", db_constraint=False
-    )
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="indexed_systems")
     section = models.CharField(max_length=20)
     role = models.CharField(max_length=20)
     system = models.CharField(max_length=300, blank=True)

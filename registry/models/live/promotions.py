@@ -35,8 +35,7 @@ class PendingPromotionQuerySet(models.QuerySet["PendingPromotion"]):
 class PendingPromotion(models.Model):
     """An environment that an approval didn't reach."""
 
-    # Without a constraint, because release 0.5.0 didn't know this table when it deleted an environment.
-    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+", db_constraint=False)
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
     revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
 

@@ -9,10 +9,7 @@ from .reviews import Review
 class ReviewCheck(models.Model):
     """The last check of whether enough people are left to sign an open review."""
 
-    # Without a constraint, because a function in the database deletes the reviews of a proposal.
-    review = models.OneToOneField(
-        Review, on_delete=models.CASCADE, primary_key=True, related_name="last_check", db_constraint=False
-    )
+    review = models.OneToOneField(Review, on_delete=models.CASCADE, primary_key=True, related_name="last_check")
     checked_at = models.DateTimeField()
     obstacle = models.TextField(blank=True)
     """Why the review can't finish. Empty if it can."""
