@@ -68,7 +68,7 @@ def show_history(request: PageRequest, slug: str) -> HttpResponse:
     until = _read_number(request, "until", revision, revision.edit_count)
     edits = []
     if not revision.approved_at:
-        with_changes = draft_history.select_edits(revision).filter(number__lte=until).exclude(changes=[])
+        with_changes = revision.edits.filter(number__lte=until).exclude(changes=[])
         edits = list(with_changes.select_related("by")[: EDITS_PER_PAGE + 1])
     sittings = _group(edits[:EDITS_PER_PAGE], _build_root(revision.draft))
     context = subject.build_head_context(integration, by=by, tab="design")

@@ -16,7 +16,6 @@ from registry.document.blocks.listing import BLOCKS
 from registry.document.inputs.edits import PlaceId
 from registry.document.nodes import Node
 from registry.document.reading import contents, diagrams, rendering
-from registry.services.authoring import draft_history
 
 MAX_MISSED_EDITS = 50
 _SHOWN_ELSEWHERE = re.compile(
@@ -94,12 +93,12 @@ def _list_changed_places(view: VersionView, page_version: str) -> set[str] | Non
     if page_version == presence.describe_state(view.integration):
         return set()
     version_match = re.match(rf"draft {revision.pk} ([0-9]{{1,9}}) ", page_version)
-    if not version_match or not view.is_editable or not view.is_draft or revision.has_lost_identities:
+    if not version_match or not view.is_editable or not view.is_draft:
         return None
     if not 0 < revision.edit_count - int(version_match[1]) <= MAX_MISSED_EDITS:
         return None
     places: set[str] = set()
-    missed_edits = draft_history.select_edits(revision).filter(number__gt=int(version_match[1]))
+    missed_edits = revision.edits.filter(number__gt=int(version_match[1]))
     for changes in missed_edits.values_list("changes", flat=True):
         places.update(change["place"] for change in changes)
     return places

@@ -93,7 +93,7 @@ class Workspace:
 
     def require_seen(self, node: Node) -> None:
         """Nobody deletes or overwrites what a colleague has written since their page was drawn."""
-        later_edits = draft_history.select_edits(self.revision).filter(number__gt=self.seen_edits)
+        later_edits = self.revision.edits.filter(number__gt=self.seen_edits)
         for later_edit in later_edits.select_related("by"):
             if self.is_from_this_window(later_edit):
                 continue

@@ -40,7 +40,7 @@ class Revision(models.Model):
     defaults = models.JSONField(default=list, db_default=[])
     """The addresses of the values that release 0.6.0 put into this draft by itself. They aren't signed."""
     stored_identities = models.JSONField(default=dict, db_default={})
-    """The identities of the record's items, with the hash of the record that they belong to. Not signed either."""
+    """The identities of the record's items. They aren't signed."""
     edit_count = models.PositiveIntegerField(default=0, db_default=0)
     """The number of the newest edit in its history."""
     lock_version = models.PositiveIntegerField(default=1)
@@ -114,18 +114,11 @@ class Revision(models.Model):
         return documents.parse_stored(upgrade(self.document, stored_format=self.format))
 
     @property
-    def has_lost_identities(self) -> bool:
-        """Whether release 0.5.0, which doesn't know them, has saved the draft during an upgrade."""
-        return bool(self.stored_identities.get("hash", self.content_hash) != self.content_hash)
-
-    @property
     def identities(self) -> Identities:
-        if self.has_lost_identities:
-            return Identities(prefix=f"{self.content_hash[:6]}-")
         return Identities(self.stored_identities.get("lists", {}), self.stored_identities.get("prefix", ""))
 
-    def store_identities(self, identities: Identities, content_hash: str) -> None:
-        self.stored_identities = {"hash": content_hash, "lists": identities.lists, "prefix": identities.prefix}
+    def store_identities(self, identities: Identities) -> None:
+        self.stored_identities = {"lists": identities.lists, "prefix": identities.prefix}
 
     @property
     def draft(self) -> Draft:
@@ -133,7 +126,7 @@ class Revision(models.Model):
 
     def find_pointer(self, place_id: str, first_pointer: str) -> str | None:
         """Return where the subject of a comment is now, or None if it was deleted."""
-        if not place_id or self.has_lost_identities:
+        if not place_id:
             return first_pointer
         place = RecordNode.from_record(self.record, self.identities).find_by_id(place_id)
         return place.pointer if place else None

@@ -4,8 +4,6 @@ import json
 from collections.abc import Iterable
 from datetime import datetime
 
-from django.db.models import QuerySet
-
 from registry.design import secret_text
 from registry.design.writing.drafts import FlatDraft, put_first
 from registry.design.writing.secret_changes import remove_secrets
@@ -16,18 +14,9 @@ def flatten(revision: Revision) -> FlatDraft:
     return FlatDraft.from_document(revision.document, revision.identities, revision.defaults)
 
 
-def select_edits(revision: Revision) -> QuerySet[DraftEdit]:
-    """Select the edits, the newest first. Select none after a save by an older release that records no history."""
-    if revision.has_lost_identities:
-        return DraftEdit.objects.none()
-    return DraftEdit.objects.filter(revision=revision)
-
-
-def append(draft: Revision, after: FlatDraft, content_hash: str, entry: DraftEdit, *, by: Person, at: datetime) -> None:
+def append(draft: Revision, after: FlatDraft, entry: DraftEdit, *, by: Person, at: datetime) -> None:
     """Add `entry` with the changes that lead to `after`. The caller has locked the draft, and then writes it."""
-    if draft.has_lost_identities:
-        draft.edits.all().delete()
-    if draft.has_lost_identities or draft.edit_count == 0:
+    if draft.edit_count == 0:
         _place_comments(draft)
     draft.edit_count += 1
     entry.changes = put_first(map(remove_secrets, after.list_changes_since(flatten(draft))), entry.place)
@@ -35,7 +24,7 @@ def append(draft: Revision, after: FlatDraft, content_hash: str, entry: DraftEdi
         entry.answer = json.dumps(secret_text.change_texts(json.loads(entry.answer), secret_text.mask_unfinished))
     entry.revision, entry.number, entry.by, entry.at = draft, draft.edit_count, by, at
     entry.save()
-    draft.store_identities(after.identities, content_hash)
+    draft.store_identities(after.identities)
 
 
 def _place_comments(draft: Revision) -> None:
@@ -45,7 +34,7 @@ def _place_comments(draft: Revision) -> None:
         *PendingComment.objects.filter(revision=draft),
     ]
     for comment in comments:
-        if draft.has_lost_identities or not comment.place:
+        if not comment.place:
             comment.place = draft.find_place_id(comment.path)
             comment.save(update_fields=("place",))
 
@@ -53,14 +42,14 @@ def _place_comments(draft: Revision) -> None:
 def rebuild(revision: Revision, number: int) -> FlatDraft:
     """Return the draft as it was after the edit with this number. 0 is its beginning."""
     flat = flatten(revision)
-    later_edits = select_edits(revision).filter(number__gt=number, number__lte=revision.edit_count)
+    later_edits = revision.edits.filter(number__gt=number, number__lte=revision.edit_count)
     for changes in later_edits.values_list("changes", flat=True):
         flat.take_back(changes)
     return flat
 
 
 def find_last_edit(revision: Revision, place: str) -> DraftEdit | None:
-    return select_edits(revision).filter(changes__contains=[{"place": place}]).select_related("by").first()
+    return revision.edits.filter(changes__contains=[{"place": place}]).select_related("by").first()
 
 
 def prune() -> None:

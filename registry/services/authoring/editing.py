@@ -66,5 +66,5 @@ def _derive(before: Draft, edited: Draft) -> Draft:
 
 def _save_beside_record(revision: Revision, after: Draft, entry: DraftEdit, *, by: Person) -> None:
     flat = FlatDraft.from_document(revision.document, after.identities, revision.defaults)
-    draft_history.append(revision, flat, revision.content_hash, entry, by=by, at=timezone.now())
+    draft_history.append(revision, flat, entry, by=by, at=timezone.now())
     revision.save(update_fields=("stored_identities", "edit_count"))

@@ -102,7 +102,7 @@ def _restore_into_new(
     record = _copy_sections(base.record, version.record, event_data["sections"])
     if documents.hash_content(record) == base.content_hash:
         raise Conflict(f"The approved version {base.version} is identical.", "Start a new draft.")
-    draft.store_identities(base.identities.follow(base.record, record), documents.hash_content(record))
+    draft.store_identities(base.identities.follow(base.record, record))
     write(integration, draft, record, at=draft.created_at)
     note_contribution(draft, by=by, at=draft.created_at)
     copy_editors_from_aside(version.revision, draft)
@@ -296,7 +296,7 @@ def replace(
     if entry is None:
         entry = DraftEdit(kind=_KINDS_OF_EDIT.get(kind, DraftEdit.Kind.SAVE))
     flat = FlatDraft.from_document(document, identities, defaults)
-    draft_history.append(draft, flat, new_hash, entry, by=by, at=now)
+    draft_history.append(draft, flat, entry, by=by, at=now)
     draft.defaults = sorted(defaults)
     write(integration, draft, record, at=now)
     integration.save()

@@ -66,7 +66,7 @@ def take_up(draft_aside: DraftAside, *, by: Person, seen_version: str, sides: Ma
     draft.change_note = old_draft.change_note
     draft.defaults = sorted(follow_defaults(frozenset(old_draft.defaults), old_draft.record, record))
     # Comments find their places by the identities of the old draft.
-    draft.store_identities(old_draft.identities.follow(old_draft.record, record), documents.hash_content(record))
+    draft.store_identities(old_draft.identities.follow(old_draft.record, record))
     revisions.write(integration, draft, record, at=draft.created_at)
     integration.current = draft
     integration.save()

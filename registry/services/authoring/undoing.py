@@ -44,7 +44,7 @@ def redo(revision: Revision, *, by: Person) -> Reversal:
 def _select_own(revision: Revision, person: Person) -> QuerySet[DraftEdit]:
     if revision.approved_at:
         return DraftEdit.objects.none()
-    return draft_history.select_edits(revision).filter(by=person).exclude(changes=[])
+    return revision.edits.filter(by=person).exclude(changes=[])
 
 
 def _take_back_newest(revision: Revision, candidates: QuerySet[DraftEdit]) -> Reversal:

@@ -8,7 +8,7 @@ import pytest
 from django.db.models import F
 
 from registry.design.record import documents
-from registry.models import DraftEdit, Revision
+from registry.models import DraftEdit
 from registry.services.authoring import corrections, revisions
 from registry.services.operations import clean_up
 from registry.services.review import threads
@@ -174,18 +174,6 @@ def test_the_history_ends_with_its_draft(approved, ann):
     corrections.discard_draft(load_revision(), by=ann)
     clean_up.prune()
     assert DraftEdit.objects.count() == 0
-
-
-def test_no_text_lands_in_another_row_after_a_save_by_the_last_release(mine):
-    mine.type("sla.rto", "1 hour")
-    document = load_revision().document
-    del document["contracts"][0]["errors"][0]
-    Revision.objects.update(document=document, content_hash=documents.hash_plain(document))
-    assert mine.type("contracts.0.errors.1.notes", "Mine")["unsaved"][0]["reason"] == "gone"
-    mine.look()
-    mine.type(CODE, "MINE")
-    assert [mine.press("undo")["remarks"][0][:8] for _ in range(2)] == ["Undone: ", "You have"]
-    assert load_revision().document == document
 
 
 def test_an_edit_is_named_after_what_was_typed_and_not_after_what_followed(mine):
