@@ -63,8 +63,8 @@ def report(remote: Remote, args: argparse.Namespace) -> int:
     except (Away, NotFound, OSError, ValueError) as error:
         print(f"nothing is stored: {error}", file=sys.stderr)
         return 1
-    print(f"{args.scenario}: {args.outcome}, version {stored.get('version', 'unknown')}")
-    for scenario in stored.get("scenarios", ()):
+    print(f"{args.scenario}: {args.outcome}, version {stored['version']}")
+    for scenario in stored["scenarios"]:
         if args.outcome == "passed" and scenario["scenario"] == args.scenario.strip():
             _print_lasting_failure(scenario)
     return 0
@@ -79,9 +79,8 @@ def _report_junit(remote: Remote, path: str, args: argparse.Namespace) -> int:
         print(f"matches no scenario: {name}")
     for name in receipt["skipped_tests"]:
         print(f"skipped: {name}")
-    unmatched_failures = receipt.get("unmatched_failures", [])
-    # Registry 0.10.0 sends no crashes, and treats every such failure as one.
-    crashes = set(receipt.get("crashes", unmatched_failures))
+    unmatched_failures = receipt["unmatched_failures"]
+    crashes = set(receipt["crashes"])
     for name in unmatched_failures:
         print(f"FAILED, and matches no scenario: {name}")
     if not crashes.issuperset(unmatched_failures):

@@ -101,7 +101,7 @@ def apply(api: Api, args: Namespace) -> int:
 
 
 def _report_applied(api: Api, applied: dict[str, Any], args: Namespace) -> None:
-    changes = applied.get("configuration", configuration.NO_CHANGES)
+    changes = applied["configuration"]
     for path in configuration.write_secrets(changes, args.secrets_to):
         print(f"Secret written: {path}")
     if configuration.has_work(changes):
@@ -109,7 +109,7 @@ def _report_applied(api: Api, applied: dict[str, Any], args: Namespace) -> None:
     for step in filter(plans.has_work, applied["items"]):
         page = f"{api.origin}/integrations/{step['slug']}/"
         print(f"Submitted: {page}review/" if step["submits"] else f"Draft saved: {page}")
-    for key in {step.get("change_set_id") for step in applied["items"]} - {None}:
+    for key in {step["change_set_id"] for step in applied["items"]} - {None}:
         print(f"Change set: {api.origin}/change-sets/{key}/")
 
 
@@ -130,7 +130,7 @@ def sync(api: Api, args: Namespace) -> int:
         _read_sources(api, base)
         result = api.json("GET", f"{base}/descriptions")
     notes = [f"{description['name']}: {note}" for description in result["items"] for note in description["notes"]]
-    not_compared = result.get("not_compared", [])
+    not_compared = result["not_compared"]
     breaking = [f"Breaking: {change}" for change in result["breaking_changes"] if change not in not_compared]
     for line in (*notes, *breaking, *plans.format_examples(result), *not_compared, *_describe_consumers(result)):
         print(reports.printable(line))
@@ -141,14 +141,14 @@ def sync(api: Api, args: Namespace) -> int:
 
 
 def _is_harmless(descriptions: dict[str, Any]) -> bool:
-    """A first draft is compared with nothing, and older registries don't say what they couldn't compare."""
-    was_compared = "not_compared" in descriptions and not descriptions["version"].startswith("0.")
-    has_changed = bool(descriptions.get("changed") or descriptions.get("effects"))
+    """A first draft is compared with nothing."""
+    was_compared = not descriptions["version"].startswith("0.")
+    has_changed = bool(descriptions.get("changed") or descriptions["effects"])
     return was_compared and has_changed and not descriptions["breaking_changes"]
 
 
 def _describe_consumers(descriptions: dict[str, Any]) -> list[str]:
-    consumers = descriptions.get("consumers")
+    consumers = descriptions["consumers"]
     if consumers == []:
         return [f"No {'other ' if descriptions['effects'] else ''}recorded consumer uses what changed."]
     return [
@@ -179,7 +179,6 @@ def _read_files(args: Namespace) -> dict[str, Any]:
         request["descriptions"] = [_read_description(argument) for argument in args.description]
     if args.base_urls:
         request["base_urls"] = args.base_urls
-    # Registries up to 0.2.0 refuse these fields.
     return request | ({"configuration": configuration_texts, "prune": args.prune} if configuration_texts else {})
 
 
@@ -192,14 +191,14 @@ def _read_description(argument: str) -> dict[str, str]:
 
 
 def _print_limits(steps: list[reports.Step]) -> None:
-    """Scripts read the standard output. Registries up to 0.5.0 name no limit."""
-    for limit in {step.get("verdict_limit", "") for step in steps} - {""}:
+    """Scripts read the standard output."""
+    for limit in {step["verdict_limit"] for step in steps} - {""}:
         print(reports.printable(f"{limit} --description compares those too."), file=sys.stderr)
 
 
 def _request_plan(api: Api, request: dict[str, Any]) -> tuple[list[reports.Step], configuration.Plan]:
     plan = api.json("POST", "api/v1/plan", json=request)
-    return list(plan["items"]), plan.get("configuration", configuration.NO_CHANGES)
+    return list(plan["items"]), plan["configuration"]
 
 
 def _confirm() -> None:

@@ -14,7 +14,6 @@ from .plans import format_value
 from .reports import printable
 
 Plan = dict[str, Any]
-NO_CHANGES: Plan = {"changes": [], "problems": [], "unchanged": 0, "state": ""}
 
 
 def has_work(plan: Plan) -> bool:

@@ -22,7 +22,7 @@ def difference(step: Step) -> Iterator[str]:
         return
     actions = filter(None, (ACTIONS[step["action"]], "submit for review" if step["submits"] else ""))
     mark = " (breaking)" if step["breaking"] else ""
-    if step.get("verdict") == "not_compared":
+    if step["verdict"] == "not_compared":
         mark = " (not compared)"
     yield f"{step['slug']}: {', '.join(actions) or 'no changes'}{mark}"
     if step["action"] != "create":
@@ -35,9 +35,9 @@ def difference(step: Step) -> Iterator[str]:
 
 
 def format_examples(comparison: dict[str, Any]) -> Iterator[str]:
-    """Yield the values that show breaking changes. Registries up to 0.4.0 send none."""
-    for effect in comparison.get("effects") or ():
-        if example := effect.get("example"):
+    """Yield the values that show breaking changes."""
+    for effect in comparison["effects"]:
+        if example := effect["example"]:
             change = "Valid before, refused now" if example["accepted_by"] == "old" else "Valid now, refused before"
             yield printable(f"Example for {effect['subject']}: {effect['what']}.")
             yield printable(f"  {change} ({example['place']}): {example['text']}")
@@ -45,8 +45,7 @@ def format_examples(comparison: dict[str, Any]) -> Iterator[str]:
 
 def plan(steps: list[Step]) -> Iterator[str]:
     for step in steps:
-        # Registries up to 0.3.0 send no note.
-        note = step.get("note")
+        note = step["note"]
         if has_work(step) or step["obstacles"] or note:
             yield from difference(step)
         if note:
