@@ -29,7 +29,7 @@ class Shape(BaseModel):
 
 
 class Fixable(Shape):
-    """Something with a `fix`, which releases up to 0.1 called `mend`."""
+    """Something with a `fix`. It is also sent as the deprecated `mend`, the name under which reviews store it."""
 
     @model_validator(mode="before")
     @classmethod
@@ -81,7 +81,7 @@ class FieldProblem(Shape):
     """What is wrong."""
     fix: str = Field(examples=["Write 10 or less."])
     """How to fix it."""
-    mend: str = Field(deprecated=True)
+    mend: str = Field(default="", deprecated=True)
     """Same as `fix`."""
 
 
@@ -98,7 +98,7 @@ class Problem(Shape):
     """What happened."""
     fix: str
     """How to fix it."""
-    mend: str = Field(deprecated=True)
+    mend: str = Field(default="", deprecated=True)
     """Same as `fix`."""
     instance: str
     """The URL of the request."""
