@@ -41,11 +41,11 @@ def load_policy(slug):
     return Review.objects.open().get(integration__slug=slug).record.contracts[0].policy
 
 
-def test_only_a_page_suggests_a_title_with_the_name_of_the_field(ann):
+def test_pages_and_programs_get_a_title_with_the_name_of_the_field(ann):
     steps.edit(SOURCE, set_read(1_500), ann)
     sign_in(ann).post("/change-sets/new/", {"draft": SOURCE})
     assert ChangeSet.objects.get().title == "Change “Read timeout”"
-    assert starting.start_from(starting.Source(draft=SOURCE), by=ann).title == "Change Timeouts, Read"
+    assert starting.start_from(starting.Source(draft=SOURCE), by=ann).title == "Change “Read timeout”"
 
 
 def test_an_own_value_is_unticked_until_a_person_decides(ann, zoe, approve):

@@ -41,12 +41,12 @@ def _send(job: RedriveJob) -> None:
         kind, title = "redrive.concluded", f"Result of redrive {job.pk}"
         if progress.result_unknown or progress.uncertain:
             summary += " Check the consumer's log, and decide about those that aren't known."
+    summary += _explain(progress)
     jobs.record_event(kind, job, by=None, summary=summary, question=job.question, progress=asdict(progress))
-    redrive_notices.notify_redrive(job, kind, title, summary + _explain(progress))
+    redrive_notices.notify_redrive(job, kind, title, summary)
 
 
 def _explain(progress: jobs.Progress) -> str:
-    """Only people get this. The event keeps its released words, because programs receive them."""
     explanation = ""
     if progress.resolved:
         explanation += " A consumer's report means: processed, or skipped as a duplicate."

@@ -76,7 +76,7 @@ def summarize(before: DesignRecord | None, after: DesignRecord, verdict: Verdict
     risks = [*verdict.breaking, *verdict.not_compared, *_iter_unmoved_urls(old, after)]
     if before:
         consequences = assess(before, after, slug=slug)
-        risks += [consequence.describe() for consequence in consequences if consequence.verdict == "worse"]
+        risks += [str(consequence) for consequence in consequences if consequence.verdict == "worse"]
     if len(old.contracts) <= 1 and len(after.contracts) == 1:
         name = after.contracts[0].name
         risks = [risk.removeprefix(f"{name}: ").removeprefix(f"{name}{SEPARATOR}") for risk in risks]

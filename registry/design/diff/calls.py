@@ -64,14 +64,12 @@ def _compute_worst_case(contract: Contract, policy: Policy) -> float | None:
 
 KEY_MEASURES = (
     Measure("worst-case time per call", "retry", format_ms, "worse", _compute_worst_case),
-    Measure(
-        "calls to the provider at worst", "retry", format_integer, "worse", lambda _, policy: policy.retry.attempts
-    ),
+    Measure("maximum attempts per call", "retry", format_integer, "worse", lambda _, policy: policy.retry.attempts),
 )
 MEASURES = (
     *KEY_MEASURES,
     Measure(
-        "the first attempt fails after at most",
+        "without an answer, the first attempt fails after at most",
         "retry",
         format_ms,
         "worse",
@@ -91,23 +89,27 @@ MEASURES = (
     Measure("a call is slow after", "circuit_breaker.slow_call_threshold_ms", format_ms),
     Measure("slow calls that open the breaker", "circuit_breaker.slow_calls_percent", _format_percent),
     Measure("the breaker stays open for", "circuit_breaker.open_seconds", format_seconds),
-    Measure("trial calls before it closes", "circuit_breaker.half_open_calls", format_integer),
+    Measure("trial calls before the breaker closes", "circuit_breaker.half_open_calls", format_integer),
     Measure("the alert on an open breaker fires after", "circuit_breaker.alert_after_seconds", format_seconds),
     Measure("calls allowed per minute", "rate_limit.requests_per_minute", format_integer),
     Measure("calls allowed in one second", "rate_limit.burst_per_second", format_integer),
     Measure("calls allowed per day", "rate_limit.daily_quota", format_integer),
-    Measure("calls open at once in an instance", "rate_limit.max_concurrent_calls", format_integer),
+    Measure("concurrent calls per instance", "rate_limit.max_concurrent_calls", format_integer),
     Measure("retries allowed as a share of calls", "retry_budget.share_percent", _format_percent),
     Measure("retries always allowed in 10 seconds", "retry_budget.minimum_retries", format_integer),
     Measure("calls the provider accepts per minute", "rate_limit.provider_requests_per_minute", format_integer),
     Measure(
-        "calls per minute at worst", "rate_limit", format_integer, "worse", lambda _, policy: _compute_peak_load(policy)
+        "requests per minute at worst",
+        "rate_limit",
+        format_integer,
+        "worse",
+        lambda _, policy: _compute_peak_load(policy),
     ),
 )
 _LIMITS = {
-    "requests_per_minute_action": "beyond the limit per minute",
-    "burst_action": "beyond the burst",
-    "daily_action": "beyond the daily quota",
+    "requests_per_minute_action": "action at the limit per minute",
+    "burst_action": "action at the burst limit",
+    "daily_action": "action at the daily quota",
     "quota_time_zone": "time zone of the daily quota",
     "shared_by_instances": "all instances share the limits",
 }

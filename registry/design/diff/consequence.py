@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from ..record import base, labels
@@ -13,27 +13,6 @@ OPPOSITE: dict[Verdict, Verdict] = {"better": "worse", "worse": "better", "neutr
 MAX_NAMED = 5
 NEVER = math.inf
 NOT_STATED = "not stated"
-_LABELS = {
-    "calls to the provider at worst": "maximum attempts per call",
-    "the first attempt fails after at most": "without an answer, the first attempt fails after at most",
-    "calls per minute at worst": "requests per minute at worst",
-    "calls open at once in an instance": "concurrent calls per instance",
-    "trial calls before it closes": "trial calls before the breaker closes",
-    "beyond the limit per minute": "action at the limit per minute",
-    "beyond the burst": "action at the burst limit",
-    "beyond the daily quota": "action at the daily quota",
-    "may be down for": "maximum recovery time (RTO)",
-    "data may be lost of": "maximum data loss (RPO)",
-    "may fail": "maximum error rate",
-    "unavailable at most, in 30 days": "maximum downtime in 30 days",
-    "a lead signs for the consumer of": "team whose lead signs for the consumer",
-    "a lead signs for the provider of": "team whose lead signs for the provider",
-    "readers of one group at once": "parallel consumers per group",
-    "order holds within": "scope of the order",
-    "a reader may rely on": "consistency model",
-    "both sides may differ for": "maximum lag between the systems",
-}
-"""Clearer words for people. Programs may match `what` in the API, so it keeps its released words."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,24 +31,20 @@ class Consequence:
     path: str = ""
     """The field or item that caused the effect."""
     qualifier: str = field(default="", compare=False)
-    """What exactly it covers, for people."""
+    """What exactly it covers."""
 
     @property
     def label(self) -> str:
-        return ", ".join(filter(None, (_LABELS.get(self.what, self.what), self.qualifier)))
+        return ", ".join(filter(None, (self.what, self.qualifier)))
 
     @property
     def had_value(self) -> bool:
         return self.before not in ("", NOT_STATED)
 
-    def describe(self) -> str:
-        """Return the sentence for pages and mails."""
-        return str(replace(self, what=self.label))
-
     def __str__(self) -> str:
         values = " → ".join(filter(None, (self.before, self.after)))
         ratio = f"({self.ratio})" if self.ratio else ""
-        sentence = " ".join(filter(None, (self.what, values, ratio)))
+        sentence = " ".join(filter(None, (self.label, values, ratio)))
         return "".join((f"{self.about}: {sentence}", f"; {self.note}" if self.note else ""))
 
 

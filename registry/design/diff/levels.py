@@ -27,9 +27,11 @@ def assess_levels(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
     for field in ("criticality", "type"):
         before, after = getattr(old.overview, field), getattr(new.overview, field)
         yield from compare_choice("Overview", field, before, after, path=f"overview.{field}")
-    yield from compare_duration(LEVELS, "may be down for", old.sla.rto, new.sla.rto, path="sla.rto", if_longer="worse")
     yield from compare_duration(
-        LEVELS, "data may be lost of", old.sla.rpo, new.sla.rpo, path="sla.rpo", if_longer="worse"
+        LEVELS, "maximum recovery time (RTO)", old.sla.rto, new.sla.rto, path="sla.rto", if_longer="worse"
+    )
+    yield from compare_duration(
+        LEVELS, "maximum data loss (RPO)", old.sla.rpo, new.sla.rpo, path="sla.rpo", if_longer="worse"
     )
     levels = old.sla.latency_p99_ms, new.sla.latency_p99_ms
     yield from compare_quantity(
@@ -43,7 +45,12 @@ def assess_levels(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
     yield from _assess_availability(old.sla.availability_percent, new.sla.availability_percent)
     failing = _to_number(old.sla.error_rate_percent), _to_number(new.sla.error_rate_percent)
     yield from compare_quantity(
-        LEVELS, "may fail", *failing, formatter=_format_percent, path="sla.error_rate_percent", if_higher="worse"
+        LEVELS,
+        "maximum error rate",
+        *failing,
+        formatter=_format_percent,
+        path="sla.error_rate_percent",
+        if_higher="worse",
     )
     yield from compare_text(
         LEVELS, "support hours", old.sla.support_hours, new.sla.support_hours, path="sla.support_hours"
@@ -55,7 +62,7 @@ def assess_levels(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
 def _assess_availability(old: str | None, new: str | None) -> Iterator[Consequence]:
     """Compare availability as allowed downtime, which is easier to understand than a percentage."""
     downtimes = [None if percent is None else (100 - float(percent)) * 30 * 864_000 for percent in (old, new)]
-    what = "unavailable at most, in 30 days"
+    what = "maximum downtime in 30 days"
     path = "sla.availability_percent"
     yield from compare_quantity(
         LEVELS, what, *downtimes, formatter=lambda ms: format_ms(round(ms)), path=path, if_higher="worse"
@@ -63,7 +70,7 @@ def _assess_availability(old: str | None, new: str | None) -> Iterator[Consequen
 
 
 def _assess_signers(side: str, old: tuple[Party, ...], new: tuple[Party, ...]) -> Iterator[Consequence]:
-    for field, what in (("system", f"systems on the {side}'s side"), ("team", f"a lead signs for the {side} of")):
+    for field, what in (("system", f"systems on the {side}'s side"), ("team", f"team whose lead signs for the {side}")):
         before, after = (
             sorted({getattr(party, field) for party in parties if party.role == side} - {None})
             for parties in (old, new)

@@ -144,7 +144,7 @@ def _assess_partitions(old: Topic, new: Topic, name: str, path: str) -> Iterator
         )
     yield from compare_quantity(
         name,
-        "readers of one group at once",
+        "parallel consumers per group",
         old.partitions,
         new.partitions,
         formatter=format_integer,
@@ -167,7 +167,7 @@ def _assess_ordering(old: DesignRecord, new: DesignRecord) -> Iterator[Consequen
     for old_row, new_row, step in matched:
         path = f"ordering{step}.scope"
         yield from compare_text(
-            new_row.topic or "An unnamed topic", "order holds within", old_row.scope, new_row.scope, path=path
+            new_row.topic or "An unnamed topic", "scope of the order", old_row.scope, new_row.scope, path=path
         )
 
 
@@ -202,14 +202,14 @@ def _forgets_early(record: DesignRecord) -> bool:
 
 def _assess_consistency(old: Consistency, new: Consistency) -> Iterator[Consequence]:
     for consequence in compare_choice(
-        "Consistency", "a reader may rely on", old.model, new.model, path="consistency.model"
+        "Consistency", "consistency model", old.model, new.model, path="consistency.model"
     ):
         yield (
             replace(consequence, verdict=_judge_by_rank(_CONSISTENCY_RANKS, old.model, new.model))
             if old.model and new.model
             else consequence
         )
-    what = "both sides may differ for"
+    what = "maximum lag between the systems"
     path = "consistency.max_lag_seconds"
     lags = old.max_lag_seconds, new.max_lag_seconds
     yield from compare_quantity(

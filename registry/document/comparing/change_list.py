@@ -163,7 +163,7 @@ def _shows_values(node: Node, consequence: Consequence, view: DocumentView) -> b
 
 
 def _describe_loss(consequence: Consequence, known_subject: str) -> str:
-    return consequence.describe().removeprefix(f"{known_subject}: ")
+    return str(consequence).removeprefix(f"{known_subject}: ")
 
 
 def _list_shared_losses(consequences: list[Consequence]) -> list[ListedChange]:

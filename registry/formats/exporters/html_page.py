@@ -13,7 +13,7 @@ from registry.design.note_markup import get_parser
 from registry.design.record import DesignRecord
 from registry.design.record.documents import hash_content
 
-from .markdown import Cover, write_full_approval, write_markdown
+from .markdown import Cover, write_markdown
 from .note_html import render_note
 from .saga import render_saga_svg
 from .svg_text import escape_xml
@@ -32,7 +32,7 @@ def write_html(record: DesignRecord, cover: Cover) -> str:
     without_texts = tuple(note.model_copy(update={"text": None}) for note in record.notes)
     # The exporter escapes everything except its own <br> elements, so text cannot become markup. Tests verify this.
     markdown = write_markdown(record.model_copy(update={"notes": without_texts}), cover)
-    tokens = get_parser(keeps_paths=False).parse("\n\n".join([markdown, *write_full_approval(cover)]))
+    tokens = get_parser(keeps_paths=False).parse(markdown)
     outline = _build_outline(tokens)
     _insert_diagrams(tokens, {"2": render_topology_svg(record), "5.2": render_saga_svg(record)})
     body = str(get_parser().renderer.render(tokens, get_parser().options, {}))

@@ -129,13 +129,13 @@ def _start_from_draft(source: Source, selection: Selection | None, *, by: Person
         "after": documents.dump(draft.record),
         "fills_in": source.fills_in,
     }
-    return start(_suggest_title(source, base.record, draft.record), recipe, [integration.pk, *keys], by=by)
+    return start(_suggest_title(base.record, draft.record), recipe, [integration.pk, *keys], by=by)
 
 
-def _suggest_title(source: Source, before: DesignRecord, after: DesignRecord) -> str:
+def _suggest_title(before: DesignRecord, after: DesignRecord) -> str:
     first, *others = summarize(before, after, Verdict()).lines
     title = "Change " + ", ".join(first.label.split(SEPARATOR)[-2:])
-    if source.is_from_page and (name := rename_labels(first.label)) != first.label:
+    if (name := rename_labels(first.label)) != first.label:
         title = f"Change “{name.rpartition(SEPARATOR)[2]}”"
     if first.provider:
         title += f" of {first.provider}"

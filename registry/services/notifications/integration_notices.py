@@ -164,7 +164,7 @@ def notify_differences(integration: Integration, lines: list[str]) -> None:
     notify(
         find_responsible_people(integration),
         "observation.started",
-        f"Differs from what runs: {integration.name}",
+        f"Differs from its design: {integration.name}",
         "\n\n".join(lines),
         build_path("integration", integration.slug) + "?show=observed#observed",
     )

@@ -58,7 +58,7 @@ def attach(entry: ChangeSetEntry, review: Review) -> None:
 def describe_consequences(base: Revision, record: DesignRecord, slug: str) -> Preview:
     """Return what a single review says beside its warnings."""
     consequences = assess(base.record, record, slug=slug)
-    others = [consequence.describe() for consequence in consequences if consequence.verdict != "worse"]
+    others = [str(consequence) for consequence in consequences if consequence.verdict != "worse"]
     for name, sentences in repeated_writes.list_new_sentences(base.record, record).items():
         others.append(f"{name}: Are writes idempotent? {sentences}")
     others += [f"{name}: {sentence}" for name, sentence in list_new_order_sentences(base.record, record).items()]

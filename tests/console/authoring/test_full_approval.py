@@ -23,13 +23,13 @@ def test_the_last_full_approval_is_printed_only_after_changes_of_wording(approve
 
     def read(name):
         response = sign_in(ann).get(f"/integrations/{approved.slug}/exports/{name}/")
-        return response.text if name == "html" else extract_text(name, response.content)
+        return response.text if name in ("html", "markdown") else extract_text(name, response.content)
 
     full_review = change("sla", rto="PT3H")
     assert "full approval" not in read("html")
     for purpose in ("To pay.", "To pay for orders."):
         assert len(change("overview", purpose=purpose).minimums) == 2
-    for name in ("pdf", "docx", "html"):
+    for name in ("pdf", "docx", "html", "markdown"):
         assert (
             cora.name
             in " ".join(read(name).split()).partition(f"Only wording has changed since version {full_review.version},")[

@@ -160,8 +160,8 @@ def list_consequences(new: dict[str, Any]) -> list[str]:
 def test_more_retries_are_described_in_time_and_calls() -> None:
     assert list_consequences(edit_old("contracts", 0, "policy", "retry", "max_retries", to=3)) == [
         "payments-api: worst-case time per call 2.2 s → 4.6 s (× 2.1)",
-        "payments-api: calls to the provider at worst 2 → 4 (× 2)",
-        "payments-api: calls per minute at worst 1,200 → 2,400 (× 2)",
+        "payments-api: maximum attempts per call 2 → 4 (× 2)",
+        "payments-api: requests per minute at worst, if a proxy retries 1,200 → 2,400 (× 2)",
     ]
 
 
@@ -185,8 +185,8 @@ def test_limit_and_breaker_changes_are_described_in_numbers() -> None:
     new["contracts"][0]["policy"]["circuit_breaker"]["open_seconds"] = 10
     assert list_consequences(new) == [
         "payments-api: the breaker stays open for 30 s → 10 s (× 0.33)",
-        "payments-api: calls allowed per minute 600 → 300 (−50 %)",
-        "payments-api: calls per minute at worst 1,200 → 600 (−50 %)",
+        "payments-api: calls allowed per minute, for each process 600 → 300 (−50 %)",
+        "payments-api: requests per minute at worst, if a proxy retries 1,200 → 600 (−50 %)",
     ]
 
 

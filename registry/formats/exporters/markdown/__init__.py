@@ -16,6 +16,8 @@ from .contracts import write_contracts
 from .notes import ChapterEnd, Piece, insert_notes, write_answers, write_attachments
 from .sections import write_consistency, write_events, write_monitoring, write_overview, write_testing, write_topology
 
+FULL_APPROVAL_ENDING = ", which had the last full approval:"
+"""By this, an import recognizes the caption of the second table of signatures."""
 EXPORT_MARK = "<!-- Exported by Integration Registry -->"
 """Tells an import that the cover, history, approvals and diagrams were generated, and need no note."""
 ChapterWriter = Callable[[DesignRecord, Mapping[str, bytes], Mapping[frozenset[str], str], str], Iterable[Block]]
@@ -54,7 +56,7 @@ class FullApproval:
     @property
     def caption(self) -> str:
         changed = "wording or descriptive fields have" if self.changes_descriptive else "wording has"
-        return f"Only {changed} changed since version {self.version}, which had the last full approval:"
+        return f"Only {changed} changed since version {self.version}{FULL_APPROVAL_ENDING}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,10 +136,6 @@ def _write_cover(record: DesignRecord, cover: Cover) -> Iterator[str]:
 def _write_approval(cover: Cover) -> Iterator[str]:
     yield write_heading(2, "Approval")
     yield _write_signatures(cover.signatures)
-
-
-def write_full_approval(cover: Cover) -> Iterator[str]:
-    """Only for the web page. Programs read the Markdown, and expect one table of signatures."""
     if cover.full_approval:
         yield cover.full_approval.caption
         yield _write_signatures(cover.full_approval.signatures)

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from registry.design.definitions import schemas
 from registry.design.untrusted.json_comments import blank_comments
+from registry.formats.exporters.markdown import FULL_APPROVAL_ENDING
 from registry.support.names import derive_slug
 
 from ..base import Group, ImportResult
@@ -493,6 +494,8 @@ class MarkdownReader(TableReader):
         text = strip_markdown(block.text)
         if self.is_template and (heading := parse_bare_heading(block.line, text)):
             self.read_heading(heading)
+        elif self.is_export and self.place == "cover" and text.endswith(FULL_APPROVAL_ENDING):
+            self.pass_over(block.line, "", "")
         elif block.is_row:
             self._leave_text(block.line, text, "It isn't certain where the cells of this row end")
         elif frame := re.fullmatch(r"\*\*Frame (.*?)\*\*, sent by the (\w+|—)(?:, on the channel (.+))?", block.text):

@@ -26,14 +26,16 @@ def test_result_is_told_once_when_the_messages_have_stayed_away(source, stream, 
     stream.consume()
     assert (run_cycles(job).state, list_reports()) == ("finished", [])
     wait()
-    event_summary = "Messages: 1 taken and not come back within 10 minutes."
-    summary = f"{event_summary} Whether they were processed is not known. Look in the consumer's log."
+    summary = (
+        "Messages: 1 taken and not come back within 10 minutes. "
+        "Whether they were processed is not known. Look in the consumer's log."
+    )
     assert list_reports() == [summary]
     path = reverse("redrive", args=[job.pk])
     mail = OutboxMessage.objects.get(payload__kind="redrive.concluded").payload
     assert source.place in mail["subject"] and summary in mail["text"] and mail["text"].endswith(path)
     chat = chat_messages.build_message(Event.objects.get(kind="redrive.concluded"), None)
-    assert chat.lines[1:] == (f"From {source.place} to {stream.name}", event_summary) and chat.url.endswith(path)
+    assert chat.lines[1:] == (f"From {source.place} to {stream.name}", summary) and chat.url.endswith(path)
     assert summary in text(sign_in(ops_on_call).get("/"))
 
 

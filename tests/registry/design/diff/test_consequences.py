@@ -29,11 +29,11 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         [
             "worse: payments-api: worst-case time per call 6.6 s → 13 s (+97 %)",
             "neutral: payments-api in staging: worst-case time per call 4.2 s as before",
-            "worse: payments-api: calls to the provider at worst 3 → 5 (+67 %)",
-            "neutral: payments-api in staging: calls to the provider at worst 2 as before",
+            "worse: payments-api: maximum attempts per call 3 → 5 (+67 %)",
+            "neutral: payments-api in staging: maximum attempts per call 2 as before",
             "neutral: payments-api: time limit for the whole call 8 s → 20 s (× 2.5)",
-            "worse: payments-api: calls per minute at worst 900 → 1,500 (+67 %)",
-            "neutral: payments-api in staging: calls per minute at worst 600 as before",
+            "worse: payments-api: requests per minute at worst, if a proxy retries 900 → 1,500 (+67 %)",
+            "neutral: payments-api in staging: requests per minute at worst, if a proxy retries 600 as before",
             "worse: payments-api: limit and retries together may now exceed what the provider accepts",
         ],
     ),
@@ -41,8 +41,8 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         {f"{POLICY}.environments.0.retry.max_retries": 0},
         [
             "better: payments-api in staging: worst-case time per call 4.2 s → 2 s (× 0.48)",
-            "better: payments-api in staging: calls to the provider at worst 2 → 1 (−50 %)",
-            "better: payments-api in staging: calls per minute at worst 600 → 300 (−50 %)",
+            "better: payments-api in staging: maximum attempts per call 2 → 1 (−50 %)",
+            "better: payments-api in staging: requests per minute at worst, if a proxy retries 600 → 300 (−50 %)",
         ],
     ),
     (
@@ -50,7 +50,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         [
             "better: payments-api: worst-case time per call 6.6 s → 2.1 s (× 0.32)",
             "better: payments-api in staging: worst-case time per call 4.2 s → 1.2 s (× 0.29)",
-            "better: payments-api: the first attempt fails after at most 2 s → 500 ms (× 0.25)",
+            "better: payments-api: without an answer, the first attempt fails after at most 2 s → 500 ms (× 0.25)",
             "worse: payments-api: calls within the promised p99 may now time out",
         ],
     ),
@@ -68,8 +68,8 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {f"{POLICY}.rate_limit.daily_quota": None, f"{POLICY}.rate_limit.burst_action": "wait"},
         [
-            "neutral: payments-api: calls allowed per day 200,000 → not stated",
-            "neutral: payments-api: beyond the burst HTTP 429 at once → Wait for a free slot",
+            "neutral: payments-api: calls allowed per day, for each process since its start 200,000 → not stated",
+            "neutral: payments-api: action at the burst limit HTTP 429 at once → Wait for a free slot",
         ],
     ),
     (
@@ -131,7 +131,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         [
             "worse: payments.events: messages are kept 7 days → 3 days (× 0.43); a reader that is down for "
             "longer than 3 days loses messages",
-            "neutral: payments.events: readers of one group at once 12 → 24 (× 2); keys move, so their order "
+            "neutral: payments.events: parallel consumers per group 12 → 24 (× 2); keys move, so their order "
             "breaks while old messages are read",
             "neutral: payments.events: now read by mail",
         ],
@@ -148,20 +148,20 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {"consistency.max_lag_seconds": 30},
-        ["better: Consistency: both sides may differ for 1 min → 30 s (−50 %)"],
+        ["better: Consistency: maximum lag between the systems 1 min → 30 s (−50 %)"],
     ),
     (
         {"overview.criticality": "high", "sla.rto": "PT1H", "sla.rpo": "PT5M", "sla.availability_percent": "99.9"},
         [
             "neutral: Overview: criticality Critical → High",
-            "worse: Service levels: may be down for 15 min → 1 h (× 4)",
-            "worse: Service levels: data may be lost of 0 s → 5 min",
-            "worse: Service levels: unavailable at most, in 30 days 21 min 36 s → 43 min 12 s (× 2)",
+            "worse: Service levels: maximum recovery time (RTO) 15 min → 1 h (× 4)",
+            "worse: Service levels: maximum data loss (RPO) 0 s → 5 min",
+            "worse: Service levels: maximum downtime in 30 days 21 min 36 s → 43 min 12 s (× 2)",
         ],
     ),
     (
         {"parties.0.team": "loyalty"},
-        ["neutral: Parties: a lead signs for the consumer of checkout → loyalty"],
+        ["neutral: Parties: team whose lead signs for the consumer checkout → loyalty"],
     ),
     (
         {"monitoring.metrics.1.threshold": "10", "monitoring.metrics.1.lasting": "PT1M"},
@@ -214,7 +214,7 @@ def test_renaming_a_group_is_worse_in_both_directions() -> None:
 def test_first_version_lists_its_main_figures() -> None:
     assert describe_consequences(None, documents.parse(SAMPLE)) == [
         "payments-api: worst-case time per call 6.6 s",
-        "payments-api: calls to the provider at worst 3",
+        "payments-api: maximum attempts per call 3",
     ]
 
 

@@ -3,6 +3,7 @@
 import itertools
 import json
 import re
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,14 @@ from hypothesis import example, given
 from markdown_it import MarkdownIt
 
 from registry.design.record import DesignRecord, characters, documents
-from registry.formats.exporters.markdown import EXPORT_MARK, Cover, HistoryRow, SignatureRow, write_markdown
+from registry.formats.exporters.markdown import (
+    EXPORT_MARK,
+    Cover,
+    FullApproval,
+    HistoryRow,
+    SignatureRow,
+    write_markdown,
+)
 from registry.formats.importers import read
 from server.places import PROJECT
 from tests.registry.formats.exporters.template_headings import HEADINGS, SEED
@@ -207,6 +215,15 @@ def test_round_trip_loses_only_invisible_characters(record: DesignRecord) -> Non
     imported = read(write_markdown(cleaned, COVER), "a.md")
     assert imported.document == documents.dump(documents.end_answers(cleaned))
     assert imported.left_out == ()
+
+
+def test_the_last_full_approval_adds_nothing_to_an_import() -> None:
+    record = documents.parse({"overview": {"purpose": "To pay."}})
+    full_approval = FullApproval("0.9", (SignatureRow("Provider's lead", "Paul Petit", "2025-12-01", "ed25519:cd…"),))
+    exported = write_markdown(record, replace(COVER, full_approval=full_approval))
+    assert "Paul Petit" in exported
+    imported = read(exported, "a.md")
+    assert (imported.document, imported.left_out) == (documents.dump(record), ())
 
 
 def test_round_trip_keeps_empty_items_and_scenario_order() -> None:
