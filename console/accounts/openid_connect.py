@@ -22,6 +22,7 @@ from redis.exceptions import RedisError
 from console.requests import PageRequest
 from registry.services.accounts import provider_answers
 from registry.services.accounts.identities import Identity
+from registry.services.accounts.single_sign_on import MAX_PROOF_AGE
 from registry.support.errors import NotAllowed
 
 log = logging.getLogger(__name__)
@@ -84,7 +85,10 @@ class Adapter(OpenIDConnectOAuth2Adapter):  # type: ignore[misc]
 def build_authorization_url(request: PageRequest, intent: dict[str, Any], *, fresh: bool) -> str:
     """Return where the user authenticates. With `fresh`, an existing session at the provider doesn't count."""
     nonce = secrets.token_urlsafe()
-    params = {"nonce": nonce} | ({"max_age": "0", "prompt": "login"} if fresh else {})
+    params = {"nonce": nonce}
+    if fresh:
+        # `max_age` makes the provider send `auth_time`. It can't be 0, because Entra ID's token expires after that age.
+        params |= {"prompt": "login", "max_age": str(int(MAX_PROOF_AGE.total_seconds()))}
     data = intent | {"nonce": nonce, "requested_at": timezone.now().isoformat()}
     with _explain_failures():
         return str(Provider(request).redirect(request, "login", data=data, auth_params=params)["Location"])

@@ -15,16 +15,21 @@ const client = {
   post_logout_redirect_uris: [`${site}/sign-in/`],
 };
 
+// Entra ID lets an ID token expire after the request's max_age. The library refuses a lifetime of 0.
+let lastMaxAge;
+
 const provider = new Provider(issuer, {
   clients: [
     { ...client, client_id: "registry", require_auth_time: true },
     { ...client, client_id: "without-auth-time" },
     { ...client, client_id: "only-basic" },
+    { ...client, client_id: "like-entra" },
     { ...client, client_id: "decodes", client_secret: "ab+cd%41" },
     // To a client whose secret is ab+cd%41, this is a provider that doesn't decode Basic credentials.
     { ...client, client_id: "does-not-decode", client_secret: "ab cdA" },
   ],
   pkce: { required: () => true },
+  ttl: { IdToken: (_context, _token, { clientId }) => (clientId === "like-entra" ? lastMaxAge : 3600) },
   claims: {
     profile: ["name", "preferred_username", "groups", "hasgroups", "upn", "realm_access"],
     email: ["email", "email_verified"],
@@ -43,14 +48,15 @@ const provider = new Provider(issuer, {
 });
 
 provider.use(async (context, next) => {
-  // Lets a test make the browser's session an hour old.
+  // Lets a test make the browser's session a minute old.
   if (context.path === "/earlier") {
     const session = await provider.Session.get(context);
-    session.loginTs -= 3600;
+    session.loginTs -= 60;
     await session.persist();
     context.status = 204;
     return;
   }
+  if (context.path === "/auth") lastMaxAge = Number(context.query.max_age ?? 3600) || -1;
   await next();
   // The library accepts both ways of sending the secret. Okta only accepts the registered one.
   if (context.path === "/token" && context.oidc.client?.clientId === "only-basic" && !context.get("authorization")) {

@@ -160,13 +160,20 @@ def test_an_invitation_can_be_accepted_without_any_group(provider, client, ada):
 def test_a_signature_records_the_new_authentication(provider, review):
     client = sign_in_with_sso()
     url = start_signing(client, review)
-    assert (url.params["max_age"], url.params["code_challenge_method"]) == ("0", "S256")
+    assert (url.params["prompt"], url.params["code_challenge_method"]) == ("login", "S256")
     client.get(SIGN)
     assert not SignOff.objects.exists()
     client.get(sign_in_at_provider(url), follow=True)
     proof = json.loads(SignOff.objects.get().signed_bytes)["saw"]["authentication"]
     assert (proof["method"], proof["issuer"], proof["subject"]) == ("sso", provider.issuer, "s-1")
     assert provider.issuer in text(client.get(f"/verify/{review.content_hash}/"))
+
+
+def test_a_provider_whose_tokens_expire_after_max_age_confirms_a_signature(provider, review, settings):
+    settings.OIDC_CLIENT_ID = "like-entra"
+    client = sign_in_with_sso()
+    client.get(sign_in_at_provider(start_signing(client, review)), follow=True)
+    assert SignOff.objects.get().person.username == "sam"
 
 
 def test_the_last_signer_resolves_own_points_after_the_visit_to_the_provider(provider, review, sign):
@@ -202,9 +209,12 @@ def test_an_old_session_at_the_provider_does_not_sign(provider, review):
     cookies = httpx.Cookies()
     client = sign_in_with_sso(cookies=cookies)
     httpx.get(f"{provider.issuer}/earlier", cookies=cookies, verify=False, trust_env=False).raise_for_status()
-    url = start_signing(client, review).copy_remove_param("max_age").copy_remove_param("prompt")
+    url = start_signing(client, review).copy_remove_param("prompt")
     assert "did not confirm a new sign-in" in text(client.get(sign_in_at_provider(url, cookies=cookies), follow=True))
     assert not SignOff.objects.exists()
+
+    client.get(sign_in_at_provider(start_signing(client, review), cookies=cookies), follow=True)
+    assert SignOff.objects.count() == 1
 
 
 @pytest.mark.parametrize(("subject", "group"), [("s-2", "board"), ("s-1", "staff")], ids=["someone else", "role lost"])
