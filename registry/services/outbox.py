@@ -3,6 +3,7 @@ once.
 """
 
 import json
+import re
 import smtplib
 from collections.abc import Callable
 from datetime import datetime, timedelta
@@ -37,6 +38,11 @@ RETENTION = timedelta(days=30)
 """How long messages are kept after they were delivered or given up."""
 SERVER_CODES = (421, 530)
 """The mail server is shutting down, or wants a login. Neither is about the message."""
+FINAL_STATUS = re.compile(r"\b5\.(1\.(1|2|3|6|10)|2\.[1-3]|3\.4|6\.\d+)\b")
+"""The status codes that blame the recipient, or the message's size or content (RFC 3463 and 7505).
+
+Any other refusal may be general: servers also answer a recipient with "550 relay not permitted", or with a daily limit.
+"""
 
 
 def put(kind: str, *payloads: dict[str, Any]) -> None:
@@ -157,7 +163,7 @@ def _judge_smtp_answer(code: int, text: bytes | str) -> Attempt:
     error = _describe_smtp_answer(code, text)
     if code in SERVER_CODES:
         return Attempt(Outcome.UNAVAILABLE, error)
-    if 500 <= code < 600:
+    if code >= 500 and FINAL_STATUS.search(error):
         return Attempt(Outcome.REFUSED, error)
     return Attempt(Outcome.FAILED, error)
 

@@ -47,13 +47,21 @@ def describe_state(message):
 @pytest.mark.parametrize(
     ("line", "answer", "states"),
     [
-        (b"<typo@", b"550 no such user", ["given up", "delivered"]),
-        (b"<typo@", b"553 \xff\x00 odd", ["given up", "delivered"]),
+        (b"<typo@", b"550 5.1.1 no such user", ["given up", "delivered"]),
+        (b"<typo@", b"550 5.1.10 recipient not found", ["given up", "delivered"]),
+        (b"<typo@", b"553 5.1.3 \xff\x00 odd", ["given up", "delivered"]),
+        (b"<typo@", b"452 4.2.2 mailbox full", ["tried", "delivered"]),
         (b"<typo@", b"450 greylisted", ["tried", "delivered"]),
         (b"<typo@", b"421 shutting down", ["tried", "untried"]),
         (b"<typo@", b"530 log in first", ["tried", "untried"]),
         (b"<registry@", b"550 sender unknown", ["tried", "untried"]),
-        (b"data", b"554 spam", ["given up", "given up"]),
+        (b"rcpt", b"554 5.7.1 Relay access denied", ["tried", "tried"]),
+        (b"rcpt", b"550 relay not permitted", ["tried", "tried"]),
+        (b"rcpt", b"550 5.1.0 Sender address rejected", ["tried", "tried"]),
+        (b"data", b"550 5.4.5 Daily user sending limit exceeded", ["tried", "tried"]),
+        (b"data", b"554 5.2.252 SendAsDenied", ["tried", "tried"]),
+        (b"data", b"554 Message rejected: Sending paused for this account", ["tried", "tried"]),
+        (b"data", b"552 5.3.4 Message too big", ["given up", "given up"]),
     ],
 )
 def test_a_refusal_is_final_only_if_it_is_permanent_and_about_the_message(answers, line, answer, states):
@@ -92,10 +100,10 @@ def test_mail_is_given_up_after_five_days(mail_server):
 
 
 def test_a_refused_address_is_a_problem_until_mail_arrives_there(ann, answers):
-    answers[b"rcpt"] = b"550 mailbox closed"
+    answers[b"rcpt"] = b"550 5.2.1 mailbox closed"
     send(ann.email)
     [problem] = delivery_problems.list_all()
-    assert (problem.path, "550 mailbox closed" in problem.text) == (f"/people/{ann.pk}/", True)
+    assert (problem.path, "550 5.2.1 mailbox closed" in problem.text) == (f"/people/{ann.pk}/", True)
     answers.clear()
     send(ann.email, subject="Later")
     assert delivery_problems.list_all() == []
