@@ -32,6 +32,6 @@ def probe(request: SyntheticRequest, access: Access) -> folders.Files:
     with routes.write_bundle() as bundle, closing(session.client("s3", config=config, verify=bundle)) as client:
         pages = client.get_paginator("list_objects_v2").paginate(Bucket=parts.hostname, Prefix=prefix, Delimiter="/")
         objects = (entry for page in pages for entry in page.get("Contents", ()))
-        return [
-            (entry["Key"].removeprefix(prefix), entry["LastModified"]) for entry in islice(objects, folders.MAX_FILES)
-        ]
+        # S3's console creates a folder as an empty object with the folder's own key.
+        files = (entry for entry in objects if entry["Key"] != prefix)
+        return [(file["Key"].removeprefix(prefix), file["LastModified"]) for file in islice(files, folders.MAX_FILES)]

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from registry.design.record import DesignRecord
-from registry.formats.monitoring.synthetic_requests import build_synthetic_request
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest, build_synthetic_request
 from registry.outgoing import outgoing_routes, probes
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers
@@ -260,6 +260,21 @@ def test_s3_check_verifies_bucket_and_files(check: Check, tmp_path: Path, monkey
         assert check("file", "s3://prices/out", secret="a:b", **DAILY) == ""
         assert "NoSuchBucket" in check("file", "s3://other/out", secret="a:b")
         assert "CHECK_NETWORKS" in check("file", "s3://prices/out", secret="a:b", networks=())
+
+
+@pytest.mark.brokers
+def test_the_marker_of_a_folder_in_s3_is_no_file(tmp_path, monkeypatch):
+    import boto3
+
+    with servers.run_sqs(tmp_path) as address:
+        monkeypatch.setenv("AWS_ENDPOINT_URL_S3", f"http://127.0.0.1:{urlsplit(address).port}")
+        with closing(boto3.Session("a", "b", region_name="us-east-1").client("s3")) as client:
+            client.create_bucket(Bucket="prices")
+            for key in ("out/", "out/archive/", "out/prices.csv"):
+                client.put_object(Bucket="prices", Key=key)
+        request = SyntheticRequest("LIST", "s3://prices/out", "", "", 30_000, probe="s3")
+        listing = probes.run(request, probes.Access(LOOPBACK, tmp_path, "reader", "a:b")).listing
+    assert listing and [name for name, _ in listing.files] == ["prices.csv"]
 
 
 def assert_folder_checks(check: Check, url: str, folder: Path) -> None:
