@@ -1,7 +1,8 @@
 """Sends the request of a synthetic check, in the protocol of its contract. No probe writes or consumes anything."""
 
 import time
-from dataclasses import dataclass, replace
+from collections.abc import Callable
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from importlib import import_module
 
@@ -9,8 +10,8 @@ from registry.design.record.durations import format_ms
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
 from registry.outgoing.probes import token_cache
-from registry.outgoing.probes.access import Access, RefusedError
-from registry.outgoing.probes.folders import Listing, build_listing, require_recent
+from registry.outgoing.probes.access import Access
+from registry.outgoing.probes.folders import Files, Listing, build_listing, require_recent
 from registry.outgoing.probes.tokens import CredentialsError, Issuer
 
 
@@ -28,24 +29,17 @@ class Result:
 def run(request: SyntheticRequest, access: Access, issuer: Issuer | None = None) -> Result:
     """Send a request once, and compare the response with the contract."""
     # Only workers that check a protocol load its library.
-    probe = import_module(f"{__name__}.{request.probe}").probe
+    probe: Callable[..., Files | None] = import_module(f"{__name__}.{request.probe}").probe
     started = time.monotonic()
     problem, listing = "", None
+
+    def send(probe_access: Access) -> Files | None:
+        nonlocal started
+        started = time.monotonic()  # Fetching a token is not the provider's time.
+        return probe(request, probe_access)
+
     try:
-        if issuer:
-            token, is_new = token_cache.obtain_token(issuer, request.scopes, access)
-            started = time.monotonic()
-            try:
-                entries = probe(request, replace(access, secret="", token=token))
-            except RefusedError:
-                if is_new:
-                    raise
-                # An issuer can revoke a token before it expires.
-                token, _ = token_cache.obtain_token(issuer, request.scopes, access, refused=token)
-                started = time.monotonic()
-                entries = probe(request, replace(access, secret="", token=token))
-        else:
-            entries = probe(request, access)
+        entries = token_cache.send_with_token(send, request, issuer, access) if issuer else send(access)
         if entries is not None and (listing := build_listing(request, entries)):
             require_recent(request, listing, datetime.now(UTC))
     except CredentialsError as error:

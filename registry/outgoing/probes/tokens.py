@@ -11,6 +11,8 @@ from registry.outgoing.outgoing_http import RequestError, Response
 from registry.outgoing.probes.access import Access
 
 TIMEOUT_S = 10
+UNSTATED_LIFETIME_S = 600
+"""How long a token is used if its issuer doesn't say. A refusal replaces it earlier."""
 REFUSALS = (400, 401, 403)
 ERROR_CODES = ("invalid_client", "invalid_grant", "invalid_request", "invalid_scope", "unauthorized_client")
 """Nothing else of a response is quoted, because it could repeat the secret."""
@@ -30,7 +32,6 @@ class Issuer:
 class Token(NamedTuple):
     text: str
     lifetime_s: float
-    """0 if the issuer doesn't say."""
 
 
 def fetch_token(issuer: Issuer, scopes: tuple[str, ...], access: Access) -> Token:
@@ -59,8 +60,8 @@ def _parse_lifetime(expires_in: Any) -> float:
     try:
         seconds = float(expires_in)
     except (TypeError, ValueError, OverflowError):
-        return 0
-    return seconds if math.isfinite(seconds) else 0
+        return UNSTATED_LIFETIME_S
+    return seconds if 0 < seconds < math.inf else UNSTATED_LIFETIME_S
 
 
 def _read_credentials(issuer: Issuer, access: Access) -> tuple[str, str]:

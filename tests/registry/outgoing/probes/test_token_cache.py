@@ -29,7 +29,7 @@ class Tenant(RequestValidator):  # type: ignore[misc]
 
     def __init__(self):
         self.log, self.valid, self.expires_in, self.refusal = [], set(), 3_600, 401
-        self.url = ""
+        self.url, self.is_closed = "", True
 
     def authenticate_client(self, request):
         client_id = base64.b64decode(request.headers["Authorization"][6:]).decode().partition(":")[0]
@@ -59,7 +59,8 @@ def start_tenant(stack):
             self.respond(status, answer)
 
         def do_GET(self):
-            is_allowed = self.path != "/closed" and self.headers["Authorization"] in tenant.valid
+            is_closed = self.path == "/closed" and tenant.is_closed
+            is_allowed = not is_closed and self.headers["Authorization"] in tenant.valid
             self.respond(200 if is_allowed else tenant.refusal, "{}")
 
         def respond(self, status, body):
@@ -99,14 +100,19 @@ def run(tenant, tmp_path):
     return run
 
 
-@pytest.mark.parametrize(
-    ("expires_in", "tokens"),
-    [(86_400, 1), (3_600, 3), ("3600", 3), (60, 30), (None, 30), ("soon", 30), ("inf", 30), (-1, 30), ([], 30)],
-)
-def test_a_token_lasts_as_long_as_its_issuer_says(run, tenant, monkeypatch, expires_in, tokens):
-    tenant.expires_in = expires_in
+@pytest.fixture
+def clock(monkeypatch):
     clock = SimpleNamespace(now_s=time.monotonic())
     monkeypatch.setattr(token_cache, "time", SimpleNamespace(monotonic=lambda: clock.now_s))
+    return clock
+
+
+@pytest.mark.parametrize(
+    ("expires_in", "tokens"),
+    [(86_400, 1), (3_600, 3), ("3600", 3), (60, 30), (None, 15), ("soon", 15), ("inf", 15), (-1, 15), ([], 15)],
+)
+def test_a_token_lasts_as_long_as_its_issuer_says(run, tenant, clock, expires_in, tokens):
+    tenant.expires_in = expires_in
     for _ in range(30):
         assert run() == ""
         clock.now_s += 300
@@ -142,6 +148,28 @@ def test_a_new_token_that_is_refused_fails_the_check(run, tenant):
     for tokens in (1, 2):
         assert run(f"{tenant.url}/closed").startswith("Responded 401")
         assert len(tenant.log) == tokens
+
+
+@pytest.mark.parametrize("status", [401, 403])
+def test_a_lasting_refusal_gets_a_token_an_hour_even_beside_a_check_that_passes(run, tenant, clock, status):
+    tenant.expires_in, tenant.refusal = 86_400, status
+    for hour in range(4):
+        tenant.log.clear()
+        for _ in range(12):
+            assert run() == ""
+            assert run(f"{tenant.url}/closed").startswith(f"Responded {status}")
+            clock.now_s += 300
+        assert hour < 2 or len(tenant.log) == 1
+
+
+def test_a_check_that_has_recovered_replaces_a_revoked_token_at_once(run, tenant, clock):
+    for _ in range(12):
+        run(f"{tenant.url}/closed")
+        clock.now_s += 300
+    tenant.is_closed = False
+    for _ in range(2):
+        assert run(f"{tenant.url}/closed") == ""
+        tenant.valid.clear()
 
 
 def start_grpc(tenant, stack):
