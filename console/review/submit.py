@@ -18,7 +18,6 @@ from console.document.links import build_field_url
 from console.forms.action_forms import EtagForm, FlagField, TextField
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
-from console.review import kept_defaults
 from registry.access import permissions
 from registry.delivery import repeated_writes
 from registry.design.diff.kept_values import list_kept_values
@@ -53,7 +52,6 @@ class SubmissionForm(EtagForm):
     change_note = TextField(default=None)
     justification = TextField()
     dispute = TextField()
-    keeps_defaults = FlagField()
     same_meaning = FlagField()
     meaning = TextField()
     password = TextField(default=None)
@@ -84,8 +82,6 @@ def _handle(request: PageRequest, slug: str, *, signs: bool) -> HttpResponse:
     try:
         if signs:
             _check_password(typed["password"], draft, get_user(request))
-        if draft.defaults and not typed["keeps_defaults"]:
-            raise Invalid([Problem("keeps_defaults", "is not ticked")])
         review = submitting.submit(
             draft,
             by=get_user(request),
@@ -184,7 +180,6 @@ def _render_submit_page(
     if may_claim:
         requirement = requirements.decide_requirement(base, draft, author, submission=Submission.IN_CONSOLE)
     preview = Review(integration=integration, document=draft.document, requirement=requirement, submitted_by=author)
-    default_blocks = kept_defaults.list_default_blocks(root, set(draft.defaults))
     context = {
         "integration": integration,
         "revision": draft,
@@ -193,15 +188,11 @@ def _render_submit_page(
         "warnings": by_severity[Severity.WARNING],
         "hints": unread + [question for question in by_severity[Severity.HINT] if question not in unread],
         "has_unread_text": bool(unread),
-        "default_blocks": [block for block in default_blocks if block.is_live],
-        "other_default_blocks": [block for block in default_blocks if not block.is_live],
-        "defaults_problem": by_path.get("keeps_defaults"),
         "title": "Sign and approve" if preview.is_alone else "Submit for review",
         "needs_justifications": requirements.needs_justifications(requirement),
         "justification": typed["justification"],
         "justification_problem": by_path.get("justification"),
         "change_note": typed["change_note"],
-        "keeps_defaults": typed["keeps_defaults"],
         "may_claim": may_claim,
         "full_reason": decision.full_reason,
         # The claim is about the words that the author saw.

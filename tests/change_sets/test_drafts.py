@@ -65,17 +65,15 @@ def test_what_cannot_be_submitted_is_left_out_with_its_reason(approved, ann):
     del document["contracts"][0]["consumer"]
     add_draft("broken", ann, document)
     steps.submit_alone(add_draft("waiting", ann), ann)
-    Revision.objects.filter(pk=add_draft("old", ann).pk).update(defaults=["overview.purpose"])
     add_draft("good", ann)
-    page = choose(ann, "broken", "waiting", "old", "good", approved.slug)
+    page = choose(ann, "broken", "waiting", "good", approved.slug)
     assert "1 must fix" in read_row(page, "broken").text
     assert read_row(page, "broken").select("td a")[0]["href"].startswith("/integrations/broken/design/?edit=contracts")
     assert "is in review" in read_row(page, "waiting").text
-    assert "Submit it on its own" in read_row(page, "old").text
     assert "It has no draft" in read_row(page, approved.name).text
     page = send_preview(ann)
     assert "submitted 1 of 1" in text(page)
-    assert "New set for the remaining 3" in text(page)
+    assert "New set for the remaining 2" in text(page)
 
 
 def test_one_justification_serves_the_same_warning_in_all_drafts(ann, zoe):

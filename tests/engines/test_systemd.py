@@ -124,7 +124,7 @@ def test_upgrade_from_the_last_release(disk, last_release, checkout, certificate
     with start_guest(root) as guest:
         guest.run(start)
         with visit(guest, certificate) as visitor:
-            token = visitor.sign_first_integration(output, keeps_defaults="on")
+            token = visitor.sign_first_integration(output)
             setting = visitor.read_setting(token)
             assert "Applying" in guest.run(link + switch)
             wait_for_all_processes(guest, visitor)

@@ -77,7 +77,7 @@ class Visitor:
         url = page.url.join(str(form.get("action", "")))
         return self.client.post(url, data=fields | entries, headers={"Origin": self.url})
 
-    def sign_first_integration(self, command_output, **confirmations):
+    def sign_first_integration(self, command_output):
         """Go from the link of `create_administrator` to a signed integration. Return its service's token."""
         [link] = re.findall(rf"{self.url}/\S+", command_output)
         organisation = {"own_name": "Ada Adams", "name": "Example", "review_mode": "alone"}
@@ -86,7 +86,7 @@ class Visitor:
         design = {"address": "https://payments.example.com", "purpose": "Charge orders.", "criticality": "high"}
         self.submit(page, "[name=provider]", **parties, **design)
         page = self.client.get("/integrations/shop-to-payments/submit/")
-        page = self.submit(page, "[type=password]", **confirmations)
+        page = self.submit(page, "[type=password]")
         page = self.submit(page, "button:-soup-contains('Issue a token')")
         return re.findall(r"reg_[\w-]{20,}", page.text)[0]
 

@@ -1,6 +1,6 @@
 """A draft's content as a value for each place, so that edits can be stored and undone."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NotRequired, TypedDict
 
@@ -15,12 +15,10 @@ class Draft:
 
     record: DesignRecord
     identities: Identities
-    defaults: frozenset[str] | None = None
-    """See `old_defaults`. Only a draft that is rebuilt from its history has its own."""
 
 
 class Change(TypedDict):
-    """Each side is None for what is absent. Otherwise it is `[plain value, is a default]` for a value, and
+    """Each side is None for what is absent. Otherwise it is `[plain value, False]` for a value, and
     `[position, identity of the item above]` for an item. The values inside an item are changes of their own.
     """
 
@@ -38,27 +36,26 @@ def is_about_item(change: Change) -> bool:
 @dataclass(slots=True)
 class FlatDraft:
     prefix: str
-    values: dict[str, list[Any]] = field(default_factory=dict)
+    values: dict[str, Any] = field(default_factory=dict)
     lists: dict[str, list[str]] = field(default_factory=dict)
 
     @classmethod
-    def from_document(cls, document: dict[str, Any], identities: Identities, defaults: Collection[str]) -> "FlatDraft":
+    def from_document(cls, document: dict[str, Any], identities: Identities) -> "FlatDraft":
         flat = cls(identities.prefix)
-        default_addresses = set(defaults)
 
-        def visit(fields: dict[str, Any], outer_place: str, outer_address: str) -> None:
+        def visit(fields: dict[str, Any], outer_place: str) -> None:
             for name, plain in fields.items():
-                place, address = outer_place + name, outer_address + name
+                place = outer_place + name
                 if isinstance(plain, dict):
-                    visit(plain, f"{place}.", f"{address}.")
+                    visit(plain, f"{place}.")
                 elif isinstance(plain, list) and plain and isinstance(plain[0], dict):
                     flat.lists[place] = identities.get(place, len(plain))
                     for index, identity in enumerate(flat.lists[place]):
-                        visit(plain[index], f"{place}.{identity}.", f"{address}.{index}.")
+                        visit(plain[index], f"{place}.{identity}.")
                 else:
-                    flat.values[place] = [plain, address in default_addresses]
+                    flat.values[place] = plain
 
-        visit(document, "", "")
+        visit(document, "")
         return flat
 
     @property
@@ -67,6 +64,13 @@ class FlatDraft:
         numbered = Identities(prefix=self.prefix)
         lists = {place: items for place, items in self.lists.items() if items != numbered.get(place, len(items))}
         return Identities(lists, self.prefix)
+
+    def get_side(self, place: str) -> list[Any] | None:
+        """Return a value as a side of a `Change`."""
+        if place not in self.values:
+            return None
+        # Nothing here reads the second element, but release 0.11.0 unpacks two.
+        return [self.values[place], False]
 
     def has_items_of(self, place: str) -> bool:
         """Whether every item on the way to a place exists."""
@@ -83,30 +87,22 @@ class FlatDraft:
         for place in sorted(self.lists, key=len):
             if self.has_items_of(place):
                 self._put(document, place, [{} for _ in self.lists[place]])
-        defaults = set()
-        for place, (plain, is_default) in self.values.items():
+        for place, plain in self.values.items():
             if self.has_items_of(place):
-                address = self._put(document, place, plain)
-                if is_default:
-                    defaults.add(address)
-        return Draft(documents.parse(document), self.identities, frozenset(defaults))
+                self._put(document, place, plain)
+        return Draft(documents.parse(document), self.identities)
 
-    def _put(self, document: dict[str, Any], place: str, plain: Any) -> str:
-        """Write plain data into a document, and return its address."""
+    def _put(self, document: dict[str, Any], place: str, plain: Any) -> None:
         *steps, name = place.split(".")
         content: Any = document
-        outer_place = address = ""
+        outer_place = ""
         for step in steps:
             if step.startswith(MARK):
-                index = self.lists[outer_place].index(step)
-                content = content[index]
-                address = addresses.join(address, index)
+                content = content[self.lists[outer_place].index(step)]
             else:
                 content = content.setdefault(step, {})
-                address = addresses.join(address, step)
             outer_place = addresses.join(outer_place, step)
         content[name] = plain
-        return addresses.join(address, name)
 
     def list_changes_since(self, earlier: "FlatDraft") -> list[Change]:
         changes = []
@@ -115,7 +111,7 @@ class FlatDraft:
             if old_items != new_items:
                 changes += _compare_items(place, old_items, new_items)
         for place in earlier.values | self.values:
-            before, after = earlier.values.get(place), self.values.get(place)
+            before, after = earlier.get_side(place), self.get_side(place)
             if before != after:
                 changes.append(Change(place=place, before=before, after=after))
         return changes
@@ -135,7 +131,7 @@ class FlatDraft:
             elif before is None:
                 self.values.pop(place, None)
             else:
-                self.values[place] = before
+                self.values[place] = before[0]
         for position, item_above, list_place, identity in sorted(returning_items):
             items = self.lists[list_place]
             if item_above in items:

@@ -24,7 +24,7 @@ def clean_side(place: str, side: list[Any] | None) -> list[Any] | None:
     """A value is absent if nothing valid remains of it."""
     if side is None:
         return None
-    plain, is_default = side
+    plain = side[0]
     remainder = secret_text.change_texts(plain, partial(secret_text.mask_unfinished, replacement=""))
     if remainder == plain:
         return side
@@ -32,7 +32,7 @@ def clean_side(place: str, side: list[Any] | None) -> list[Any] | None:
     if isinstance(remainder, list):
         remainder = [text for text in remainder if text]
     if remainder and is_valid_at(place, remainder):
-        return [remainder, is_default]
+        return [remainder, *side[1:]]
     return None
 
 

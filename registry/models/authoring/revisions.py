@@ -37,8 +37,6 @@ class Revision(models.Model):
     format = models.PositiveSmallIntegerField(default=FORMAT)
     content_hash = models.CharField(max_length=64)
     section_hashes = models.JSONField(default=dict)
-    defaults = models.JSONField(default=list, db_default=[])
-    """The addresses of the values that release 0.6.0 put into this draft by itself. They aren't signed."""
     stored_identities = models.JSONField(default=dict, db_default={})
     """The identities of the record's items. They aren't signed."""
     edit_count = models.PositiveIntegerField(default=0, db_default=0)

@@ -11,7 +11,7 @@ from registry.models import DraftEdit, PendingComment, Person, Revision, Thread
 
 
 def flatten(revision: Revision) -> FlatDraft:
-    return FlatDraft.from_document(revision.document, revision.identities, revision.defaults)
+    return FlatDraft.from_document(revision.document, revision.identities)
 
 
 def append(draft: Revision, after: FlatDraft, entry: DraftEdit, *, by: Person, at: datetime) -> None:

@@ -46,9 +46,7 @@ def apply(integration: Integration, edit: Edit, entry: DraftEdit, *, by: Person)
     if record == before.record:
         _save_beside_record(revision, after, entry, by=by)
         return revision
-    revisions.replace(
-        locked_integration, revision, record, by=by, defaults=after.defaults, identities=after.identities, entry=entry
-    )
+    revisions.replace(locked_integration, revision, record, by=by, identities=after.identities, entry=entry)
     revision.record = record
     return revision
 
@@ -65,6 +63,6 @@ def _derive(before: Draft, edited: Draft) -> Draft:
 
 
 def _save_beside_record(revision: Revision, after: Draft, entry: DraftEdit, *, by: Person) -> None:
-    flat = FlatDraft.from_document(revision.document, after.identities, revision.defaults)
+    flat = FlatDraft.from_document(revision.document, after.identities)
     draft_history.append(revision, flat, entry, by=by, at=timezone.now())
     revision.save(update_fields=("stored_identities", "edit_count"))

@@ -17,7 +17,6 @@ from registry.design.rules import check, merge_equal_findings, sort_findings
 from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
 from registry.design.writing.identities import Identities
-from registry.design.writing.old_defaults import follow_defaults
 from registry.models import Contribution, DraftAside, DraftEdit, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
@@ -271,14 +270,12 @@ def replace(
     by: Person,
     kind: str = SAVED,
     event_data: Mapping[str, Any] | None = None,
-    defaults: Collection[str] | None = None,
     identities: Identities | None = None,
     entry: DraftEdit | None = None,
 ) -> Revision:
     """Replace the record of a draft whose rows the caller has locked. Nothing happens if it is unchanged.
 
-    Without `defaults`, the values that are unchanged keep their marks. Without `identities`, the items are matched
-    as in a comparison. `entry` becomes the line of the draft's history.
+    Without `identities`, the items are matched as in a comparison. `entry` becomes the line of the draft's history.
     """
     before = draft.record
     old_hash = draft.content_hash
@@ -289,15 +286,12 @@ def replace(
         return draft
     now = timezone.now()
     draft.lock_version += 1
-    if defaults is None:
-        defaults = follow_defaults(frozenset(draft.defaults), before, record)
     if identities is None:
         identities = draft.identities.follow(before, record)
     if entry is None:
         entry = DraftEdit(kind=_KINDS_OF_EDIT.get(kind, DraftEdit.Kind.SAVE))
-    flat = FlatDraft.from_document(document, identities, defaults)
+    flat = FlatDraft.from_document(document, identities)
     draft_history.append(draft, flat, entry, by=by, at=now)
-    draft.defaults = sorted(defaults)
     write(integration, draft, record, at=now)
     integration.save()
     note_contribution(draft, by=by, at=now)

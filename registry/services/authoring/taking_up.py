@@ -13,7 +13,6 @@ from registry.design.diff import compare
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord, documents
 from registry.design.withheld_text import MARKER
-from registry.design.writing.old_defaults import follow_defaults
 from registry.models import (
     DraftAside,
     Environment,
@@ -64,7 +63,6 @@ def take_up(draft_aside: DraftAside, *, by: Person, seen_version: str, sides: Ma
     draft.created_by_id = old_draft.created_by_id
     draft.first_number = old_draft.work_number
     draft.change_note = old_draft.change_note
-    draft.defaults = sorted(follow_defaults(frozenset(old_draft.defaults), old_draft.record, record))
     # Comments find their places by the identities of the old draft.
     draft.store_identities(old_draft.identities.follow(old_draft.record, record))
     revisions.write(integration, draft, record, at=draft.created_at)

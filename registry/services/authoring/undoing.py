@@ -93,11 +93,10 @@ def _is_still_in_effect(changes: list[Change], flat: FlatDraft) -> bool:
         if is_about_item(change):
             if flat.has_items_of(place) != (change["after"] is not None):
                 return False
-        elif _get_plain(clean_side(place, flat.values.get(place))) != _get_plain(change["after"]):
+        elif _get_plain(clean_side(place, flat.get_side(place))) != _get_plain(change["after"]):
             return False
     return True
 
 
 def _get_plain(side: list[Any] | None) -> Any:
-    """Return a value without its mark as a default, which submitting removes."""
     return side[0] if side else None

@@ -46,8 +46,6 @@ def _require_draft(integration: Integration, by: Person) -> Revision:
     permissions.require_writer(by, integration)
     if not draft.may_change:
         raise DoesNotFit("It has no draft.")
-    if draft.defaults:
-        raise DoesNotFit("It has default values that you have to confirm. Submit it on its own.")
     return draft
 
 

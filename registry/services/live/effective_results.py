@@ -18,7 +18,7 @@ from registry.models.monitoring.scenarios import RETENTION
 TESTED_SECTIONS = ("contracts", "events")
 
 MAX_RESULT_AGE = timedelta(days=30)
-_LARGE_COLUMNS = ("document", "section_hashes", "stored_identities", "defaults")
+_LARGE_COLUMNS = ("document", "section_hashes", "stored_identities")
 
 
 @dataclass(frozen=True, slots=True)

@@ -75,8 +75,7 @@ def submit(
     locked_draft.state = Revision.State.IN_REVIEW
     locked_draft.change_note = note
     locked_draft.updated_at = now
-    locked_draft.defaults = []
-    locked_draft.save(update_fields=("state", "change_note", "defaults", "updated_at"))
+    locked_draft.save(update_fields=("state", "change_note", "updated_at"))
     integration.updated_at = now
     integration.save(update_fields=("updated_at",))
     review = Review.objects.create(

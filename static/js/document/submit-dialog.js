@@ -42,8 +42,7 @@ function findMissingAnswer({ elements }) {
   const reasons = elements.justification?.value.trim()
     ? []
     : [...elements].filter(({ name }) => name.startsWith("why:"));
-  const emptyField = [...reasons, elements.change_note].find((field) => !field.value.trim());
-  return emptyField ?? (elements.keeps_defaults?.checked === false ? elements.keeps_defaults : null);
+  return [...reasons, elements.change_note].find((field) => !field.value.trim());
 }
 
 document.addEventListener("click", (event) => {

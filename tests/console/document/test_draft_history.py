@@ -29,11 +29,6 @@ def theirs(draft):
     return Window(sign_in(landscape.create_person("ben", "Ben Osei", group="lead-architects")))
 
 
-def load_state():
-    revision = load_revision()
-    return revision.document, revision.defaults
-
-
 def save_whole(change, by):
     draft = load_revision()
     document = documents.dump(draft.record)
@@ -59,7 +54,7 @@ def iter_items(node):
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_undo_and_redo_pass_through_every_state_that_the_draft_had(mine, ann, seed):
-    dice, states = random.Random(seed), [load_state()]
+    dice, states = random.Random(seed), [load_revision().document]
     for number in range(14):
         mine.look()
         item, step = dice.choice(list(iter_items(mine.root))), dice.randrange(6)
@@ -74,12 +69,12 @@ def test_undo_and_redo_pass_through_every_state_that_the_draft_had(mine, ann, se
         else:
             mine.press(dice.choice(("up", "down", "copy", "delete", "keep")), item.address)
         if load_revision().edit_count == len(states):
-            states.append(load_state())
+            states.append(load_revision().document)
     assert len(states) > 6
     for verb, expected_states in (("undo", states[-2::-1]), ("redo", states[1:]), ("undo", states[-2:-4:-1])):
         for state in expected_states:
             mine.press(verb)
-            assert load_state() == state
+            assert load_revision().document == state
 
 
 def test_undo_passes_over_what_a_colleague_has_built_on(mine, theirs):

@@ -29,7 +29,7 @@ def press_submit(client):
     """Answer all that the dialog asks, return whether the draft went into review, and take that back."""
     with transaction.atomic():
         fields = form(client.get(SUBMIT), "submit") | {"change_note": "New.", "justification": "As agreed."}
-        client.post(SUBMIT, fields | {"later": "1", "keeps_defaults": "on", "password": ""})
+        client.post(SUBMIT, fields | {"later": "1", "password": ""})
         is_submitted = load_revision().state == "in_review"
         transaction.set_rollback(True)
     return is_submitted

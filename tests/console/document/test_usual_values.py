@@ -12,7 +12,6 @@ from registry.document import offers
 from registry.document.blocks.listing import build_tree
 from registry.models import System
 from registry.services.authoring import revisions
-from tests.console.browsing import form, text
 from tests.console.document.blocks import (
     DESIGN,
     OPEN_FINDINGS,
@@ -176,26 +175,6 @@ def test_a_topics_name_is_typed_once(catalog, ann):
     record = load_revision().record
     assert [record.events[0].topic, record.topics[0].name, record.ordering[0].topic] == ["stock.reserved"] * 3
     assert {finding.severity for finding in revisions.list_findings(load_revision())} == {"hint"}
-
-
-@pytest.mark.slow
-def test_a_draft_with_the_defaults_of_an_earlier_release_still_lists_them(catalog, ann):
-    client, url = start(ann, "rest"), f"/integrations/{SLUG}/submit/"
-    assert "Keep the remaining defaults" not in text(client.get(url))
-    insert_usual(client, "testing.environments")
-    draft = load_revision()
-    draft.defaults = [f"testing.environments.{index}.trigger" for index in range(3)]
-    draft.save(update_fields=["defaults"])
-    block = OpenBlock(ann, "testing.environments").save({"testing.environments.1.trigger": "Nightly"})
-    block.save(act="delete:testing.environments.0")
-    assert load_revision().defaults == ["testing.environments.1.trigger"]
-    run_command(client, "undo")
-    assert load_revision().defaults == ["testing.environments.0.trigger", "testing.environments.2.trigger"]
-    page = client.get(url)
-    assert "Trigger: Every 5 minutes" in text(page)
-    assert "Tick this to confirm the defaults" in text(client.post(url, form(page, "submit")))
-    client.post(url, form(page, "submit") | {"keeps_defaults": "on"})
-    assert (load_revision().state, load_revision().defaults) == ("in_review", [])
 
 
 @pytest.mark.slow
