@@ -264,7 +264,7 @@ def test_the_set_up_names_the_own_receivers_that_get_the_alerts(monitoring, cons
     assert "own-pager" in console.find().evidence and "own-pager" in console.read(f"{ALERTS}?environment=staging")
 
 
-def test_an_alert_for_nobody_is_neither_routed_nor_a_problem(monitoring, console, ann, sign):
+def test_an_alert_for_nobody_is_not_routed_and_a_problem(monitoring, console, ann, sign):
     document = Design().build_document()
     document["monitoring"]["alert_routes"].pop()
     versions.approve(document, ann, sign)
@@ -273,4 +273,4 @@ def test_an_alert_for_nobody_is_neither_routed_nor_a_problem(monitoring, console
     monitoring.silence(metric=ERRORS)
     wait_for(lambda: "Outdated" not in console.read())
     promise = console.find("Error rate above")
-    assert (promise.state, promise.is_problem, console.find().state) == ("not_set_up", False, "holds")
+    assert (promise.state, promise.is_problem, console.find().state) == ("fails", True, "holds")

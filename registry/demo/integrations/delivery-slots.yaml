@@ -574,3 +574,7 @@ document:
         channel: pagerduty
         target: delivery-on-call
         escalation: On-call engineer
+      - condition: Latency or consumer lag
+        channel: slack
+        target: '#delivery-alerts'
+        escalation: Investigate within 1 hour, in working hours

@@ -357,3 +357,7 @@ document:
         channel: pagerduty
         target: customer-on-call
         escalation: On-call engineer
+      - condition: Consumer lag
+        channel: slack
+        target: '#customer-alerts'
+        escalation: Investigate within 1 hour, in working hours

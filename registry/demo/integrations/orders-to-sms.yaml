@@ -269,3 +269,7 @@ document:
         channel: pagerduty
         target: customer-on-call
         escalation: On-call engineer
+      - condition: Latency
+        channel: slack
+        target: '#customer-alerts'
+        escalation: Investigate within 1 hour, in working hours

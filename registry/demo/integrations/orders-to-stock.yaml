@@ -318,3 +318,7 @@ document:
         channel: pagerduty
         target: checkout-on-call
         escalation: On-call engineer
+      - condition: Latency
+        channel: slack
+        target: '#checkout-alerts'
+        escalation: Investigate within 1 hour, in working hours

@@ -298,3 +298,7 @@ document:
         channel: pagerduty
         target: fulfilment-on-call
         escalation: On-call engineer; the shift leader of the warehouse after 15 minutes
+      - condition: Latency
+        channel: slack
+        target: '#fulfilment-alerts'
+        escalation: Investigate within 1 hour, in working hours

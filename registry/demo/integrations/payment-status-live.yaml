@@ -313,3 +313,7 @@ document:
         channel: pagerduty
         target: payments-on-call
         escalation: On-call engineer
+      - condition: Latency or consumer lag
+        channel: slack
+        target: '#payments-alerts'
+        escalation: Investigate within 1 hour, in working hours

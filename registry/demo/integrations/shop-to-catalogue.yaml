@@ -276,3 +276,7 @@ document:
         channel: pagerduty
         target: catalogue-on-call
         escalation: On-call engineer
+      - condition: Latency
+        channel: slack
+        target: '#catalogue-alerts'
+        escalation: Investigate within 1 hour, in working hours

@@ -159,3 +159,7 @@ document:
         channel: email
         target: catalogue@groenmarkt.example
         escalation: Next working day
+      - condition: Error rate > 5 %
+        channel: email
+        target: catalogue@groenmarkt.example
+        escalation: Next working day

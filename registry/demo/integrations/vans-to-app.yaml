@@ -285,3 +285,7 @@ document:
         channel: pagerduty
         target: customer-on-call
         escalation: On-call engineer
+      - condition: Latency or consumer lag
+        channel: slack
+        target: '#customer-alerts'
+        escalation: Investigate within 1 hour, in working hours

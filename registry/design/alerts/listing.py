@@ -1,13 +1,14 @@
 """The alerts of a design record: each metric's own condition, and how fast the error budget is used."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
+from ..quantities.plurals import format_count, join_words
 from ..record import DesignRecord
 from ..record.base import spell_duration, to_seconds
-from ..record.monitoring import Metric
+from ..record.monitoring import NO_ALERTS, Metric
 from ..record.sla import ServiceLevels
 from .breaker_delays import list_breaker_delays
 from .signals import CUSTOM, MISSING_DATA, MISSING_FILE, SIGNALS, SYNTHETIC_CHECK, Signal, find_bucket, find_signal
@@ -26,6 +27,7 @@ BURN_RATES = (
 Workbook, chapter 5).
 """
 LONG_WINDOWS = {short: long for _, long, short, _ in BURN_RATES}
+MAX_NAMED = 3
 MAX_BUDGET_DELAY_S = 300
 """Alerts of the error budget wait as long as that of an open breaker, but no longer than this."""
 SLOW_BURN_DELAYS_S = {"6h": 300, "3d": 900}
@@ -270,3 +272,15 @@ def _parse_decimal(text: str | None) -> Decimal | None:
     except InvalidOperation:
         return None
     return number if number.is_finite() else None
+
+
+def name_alerts(alerts: Sequence[Alert]) -> str:
+    """Return the first labels for a sentence. The alerts of the error budget are only counted."""
+    names = [f"“{alert.label}”" for alert in alerts if not alert.is_about_budget]
+    if budget_count := len(alerts) - len(names):
+        names.append(f"{format_count(budget_count, 'alert', 'alerts')} of the error budget")
+    return join_first(names) if names else NO_ALERTS
+
+
+def join_first(names: list[str]) -> str:
+    return join_words(names if len(names) <= MAX_NAMED + 1 else [*names[:MAX_NAMED], "others"])

@@ -53,6 +53,8 @@ class Plan:
     left_out: tuple[Omission, ...]
     unrouted: tuple[Omission, ...]
     """Alert routes without a valid receiver."""
+    idle_routes: tuple[AlertRoute, ...]
+    """The routes that have a receiver and no list, and whose words select none of the alerts."""
 
     def find_routes(self, alert: Alert) -> Iterator[Route]:
         return (route for route in self.routes if alert in route.alerts)
@@ -90,6 +92,7 @@ def plan_alerts(record: DesignRecord, slug: str) -> Plan:
     active_alerts = tuple(entry for entry in entries if isinstance(entry, Alert))
     routes: list[Route] = []
     unrouted: list[Omission] = []
+    idle_routes: list[AlertRoute] = []
     for route in record.monitoring.alert_routes:
         channel, target = route.channel or "", route.target or ""
         if not channel or not target or (channel == "email" and "@" not in target):
@@ -100,10 +103,12 @@ def plan_alerts(record: DesignRecord, slug: str) -> Plan:
             if not covered:
                 reason = "It lists no alert of the record." if route.alerts else "The record has no such alert."
                 unrouted.append(Omission(f"alert route {route.condition or 'without a condition'}", reason))
+                if active_alerts and not route.alerts:
+                    idle_routes.append(route)
                 continue
             routes.append(Route(channel, target, route.escalation or "", covered, has_list=bool(route.alerts)))
     left_out = tuple(entry for entry in entries if isinstance(entry, Omission))
-    return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted))
+    return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted), tuple(idle_routes))
 
 
 def select_alerts(route: AlertRoute, candidates: Sequence[Alert], slug: str) -> tuple[Alert, ...]:

@@ -2,18 +2,16 @@
 
 from collections.abc import Sequence
 
-from ...alerts.listing import Alert, label_by_key
+from ...alerts.listing import Alert, join_first, label_by_key, name_alerts
 from ...alerts.proposals import find_misquoted, propose_alerts
 from ...alerts.routes import plan_alerts, select_alerts, split_words
 from ...alerts.signals import SYNTHETIC_CHECK, find_signal
-from ...quantities.plurals import format_count, join_words
 from ...record import pointers
 from ...record.findings import Repair, Severity
 from ...record.monitoring import NO_ALERTS, AlertRoute, Monitoring
 from ..base import RuleResults, Scope, rule
 from ..repairs import set_value
 
-MAX_NAMED = 3
 MAX_CONDITION_LENGTH = 300
 QUIETEST_FIRST = ("slack", "email", "webhook", "pagerduty")
 
@@ -36,7 +34,7 @@ def check_alert_route_misleading(scope: Scope[Monitoring]) -> RuleResults:
         meant = propose_alerts(route.condition, alerts, slug)
         sentences = _describe_differences(covered, meant)
         keys = list(label_by_key(meant))
-        label = f"List {_name_alerts(meant)}" if len(keys) <= 1 else f"List the {len(keys)} alerts that it names"
+        label = f"List {name_alerts(meant)}" if len(keys) <= 1 else f"List the {len(keys)} alerts that it names"
         if not keys:
             label = "Send nothing by this route"
         repair = set_value(label, f"{path}.alerts", keys or [NO_ALERTS])
@@ -57,12 +55,12 @@ def _awaits_threshold(condition: str, monitoring: Monitoring) -> bool:
 
 def _describe_differences(covered: Sequence[Alert], meant: Sequence[Alert]) -> list[str]:
     if not meant:
-        return [f"This condition matches no alert. The route gets {_name_alerts(covered)}."]
+        return [f"This condition matches no alert. The route gets {name_alerts(covered)}."]
     sentences = []
     if surplus := [alert for alert in covered if alert not in meant]:
-        sentences.append(f"The route also gets {_name_alerts(surplus)}.")
+        sentences.append(f"The route also gets {name_alerts(surplus)}.")
     if missing := [alert for alert in meant if alert not in covered]:
-        sentences.append(f"The route doesn't get {_name_alerts(missing)}.")
+        sentences.append(f"The route doesn't get {name_alerts(missing)}.")
     return sentences
 
 
@@ -86,21 +84,20 @@ def check_listed_alert_unknown(scope: Scope[Monitoring]) -> RuleResults:
         if unknown and route.alerts != (NO_ALERTS,):
             existing_keys = [key for key in route.alerts if key in keys]
             repair = set_value("List only alerts that exist", f"{path}.alerts", existing_keys or [NO_ALERTS])
-            message = f"The record has no alert for {_join_first(unknown)}."
+            message = f"The record has no alert for {join_first(unknown)}."
             yield f"{path}.alerts", message, "Tick the route's alerts again, or complete the metric.", repair
 
 
 @rule("alert-for-nobody", Severity.HINT, "No route's condition mentions an alert", on=Monitoring)
 def check_alert_for_nobody(scope: Scope[Monitoring]) -> RuleResults:
-    """An alert that no route selects fires without reaching anybody. Once every route has a list, that counts as a
-    decision.
+    """An alert that no route selects fires without reaching anybody.
 
     Example: an alert on latency, and routes only for the breaker and errors. Better: a further route to a chat.
 
-    Add a route for the other alerts, or tick the alerts of each route.
+    Add a route for the other alerts, or tick them on an existing route.
     """
     routes = scope.part.alert_routes
-    if all(route.alerts for route in routes) or not all(route.channel and route.target for route in routes):
+    if not all(route.channel and route.target for route in routes):
         return
     if any(metric.condition and metric.threshold is None for metric in scope.part.metrics):
         return
@@ -119,7 +116,7 @@ def check_alert_for_nobody(scope: Scope[Monitoring]) -> RuleResults:
     }
     rows = [route.model_dump(mode="json", exclude_defaults=True) for route in routes]
     repair = set_value(f"Add a route to {quietest.target}", "alert_routes", [*rows, new_route])
-    yield "alert_routes", f"Nobody gets {_name_alerts(unrouted)}.", "Add a route, or tick each route's alerts.", repair
+    yield "alert_routes", f"Nobody gets {name_alerts(unrouted)}.", "Add a route, or tick them on a route.", repair
 
 
 def _get_slug(scope: Scope[Monitoring]) -> str:
@@ -129,14 +126,3 @@ def _get_slug(scope: Scope[Monitoring]) -> str:
 def _list_routes(monitoring: Monitoring) -> list[tuple[str, AlertRoute]]:
     steps = pointers.list_item_steps(monitoring.alert_routes)
     return [(f"alert_routes{step}", route) for step, route in zip(steps, monitoring.alert_routes, strict=True)]
-
-
-def _name_alerts(alerts: Sequence[Alert]) -> str:
-    names = [f"“{alert.label}”" for alert in alerts if not alert.is_about_budget]
-    if budget_count := len(alerts) - len(names):
-        names.append(f"{format_count(budget_count, 'alert', 'alerts')} of the error budget")
-    return _join_first(names) if names else NO_ALERTS
-
-
-def _join_first(names: list[str]) -> str:
-    return join_words(names if len(names) <= MAX_NAMED + 1 else [*names[:MAX_NAMED], "others"])

@@ -4,7 +4,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime
 
-from registry.design.alerts.routes import format_receivers
+from registry.design.alerts.listing import Alert, name_alerts
+from registry.design.alerts.routes import Plan, format_receivers
+from registry.design.alerts.signals import SYNTHETIC_CHECK
 from registry.design.alerts.titles import build_title
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
@@ -24,14 +26,17 @@ TITLES = {Kind.ALERT: "Alerts wouldn't arrive as signed", Kind.ROLLBACK: "The au
 
 def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
     stated_names = {metric.name for metric in record.monitoring.metrics}
+    lost_alerts = _list_lost_alerts(evidence)
     for alert_state in evidence.alerts:
         alert, receivers = alert_state.alert, alert_state.signed_receivers
-        if not receivers and alert.metric not in stated_names:
+        if not receivers and alert.metric not in stated_names and alert not in lost_alerts:
             continue
         sentence = f"“{alert.label}” alerts {format_receivers(receivers)}"
         promise = _judge(Kind.ALERT, sentence, alert_state.verdict, alert_state, evidence)
         others = [name for name in alert_state.confirmed_receivers if name not in receivers]
-        if not receivers and alert_state.rule.was_set_up:
+        if alert in lost_alerts:
+            promise = _describe_lost(sentence, lost_alerts, evidence)
+        elif not receivers and alert_state.rule.was_set_up:
             text = "The design names no receiver" + (f", but it goes to {format_receivers(others)}" if others else "")
             promise = Promise(Kind.ALERT, promise.pointer, sentence, State.NOT_SET_UP, text, _link_alerts(evidence))
         elif promise.state == State.HOLDS and others:
@@ -42,6 +47,36 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
         text = f"Prometheus still has {format_count(evidence.unsigned_alerts, 'alert')} of another version"
         sentence, read_at = "Only the signed alerts fire", evidence.alerts[0].read_at
         yield Promise(Kind.ALERT, POINTERS[Kind.ALERT], sentence, State.FAILS, text, _link_update(), SOURCE, read_at)
+
+
+def _list_lost_alerts(evidence: Evidence) -> list[Alert]:
+    """Return the alerts that neither a route of the record nor one of the company's own sends to anybody."""
+    lost_alerts = []
+    for alert_state in evidence.alerts:
+        alert, variant = alert_state.alert, alert_state.variant
+        # The plan also counts a pager, which stays silent outside production on purpose.
+        is_routed = variant.plan.list_receivers(alert) or alert_state.confirmed_receivers
+        if not is_routed and _is_wanted(alert, variant.plan, evidence):
+            lost_alerts.append(alert)
+    return lost_alerts
+
+
+def _is_wanted(alert: Alert, plan: Plan, evidence: Evidence) -> bool:
+    """Records have the alerts of the error budget and of synthetic checks without asking for them. These only count
+    while a route gets nothing, because its receiver then waits for some alert in vain.
+    """
+    if alert.signal is SYNTHETIC_CHECK:
+        return bool(plan.idle_routes and evidence.checks)
+    if alert.is_about_budget:
+        return bool(plan.idle_routes)
+    return True
+
+
+def _describe_lost(sentence: str, lost_alerts: list[Alert], evidence: Evidence) -> Promise:
+    text = f"No route covers {name_alerts(lost_alerts)}"
+    step = Step("Add a route", evidence.build_path("design") + "#monitoring")
+    title = "An alert reaches nobody" if len(lost_alerts) == 1 else f"{len(lost_alerts)} alerts reach nobody"
+    return Promise(Kind.ALERT, POINTERS[Kind.ALERT], sentence, State.FAILS, text, step, title=title)
 
 
 def check_rollback(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
