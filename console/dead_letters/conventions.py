@@ -35,8 +35,11 @@ FOLDED_FIELDS = {
         "id_header",
     ),
     "What a redrive sends": (
-        *("original_message_field", "is_original_base64", "original_key_field", "original_headers_field"),
-        *("removed_headers", "removes_mapped_fields"),
+        "original_message_field",
+        "is_original_base64",
+        "original_key_field",
+        "original_headers_field",
+        "removed_headers",
     ),
 }
 
@@ -74,22 +77,18 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
             "is_original_base64": "It is in Base64",
             "original_key_field": "Original key",
             "original_headers_field": "Original headers",
-            "removes_mapped_fields": "Remove the mapped failure fields",
         }
         fields = tuple(labels)
         help_texts = {
             "origin_header": "The topic or queue in which the message failed.",
             "id_header": "Used if the message has no other ID.",
             "original_message_field": "The envelope's field with the failed message. A redrive sends only this field.",
-            "removes_mapped_fields": "As in release 0.6.0. If you turn this off, list them under Headers to remove.",
         }
 
     def __init__(self, posted: Any, *, initial: FormData, source: DeadLetterSource, request: PageRequest) -> None:
         super().__init__(posted, initial=initial, instance=copy(source))
         self.may_read = permissions.may_read_messages(get_user(request), source.pk)
         self.position = PreviewForm.read(request)["preview"]
-        if not self.instance.removes_mapped_fields:
-            del self.fields["removes_mapped_fields"]
 
     def clean_removed_headers(self) -> list[str]:
         self.instance.removed_headers = self.cleaned_data["removed_headers"].replace(",", " ").split()
@@ -111,7 +110,7 @@ class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for
     def list_folds(self) -> list[Fold]:
         folds = []
         for title, names in FOLDED_FIELDS.items():
-            folds.append(Fold(title, [self[name] for name in names if name in self.fields]))
+            folds.append(Fold(title, [self[name] for name in names]))
         return folds
 
     def list_suggestions(self) -> list[tuple[str, object]]:

@@ -1,6 +1,7 @@
 """Notices and their delivery by e-mail."""
 
 import re
+from dataclasses import replace
 from typing import Any
 
 from django.contrib import messages
@@ -21,6 +22,7 @@ from registry.models import Notice, paginate
 from registry.services import locks
 from registry.services.accounts import preferences
 from registry.services.notifications import notices as notice_service
+from registry.services.notifications import upgrade_notices
 
 
 class ReadNoticesForm(ActionForm):
@@ -31,7 +33,8 @@ def describe(notice: Notice) -> ActionRow:
     """Return the notice as a row of the news."""
     url = reverse("notice", args=[notice.pk])
     text = _drop_title(notice.text, notice.title)
-    return ActionRow(NEWS, notice.at, "", "bell", notice.title, "", text, url, "Open", is_new=not notice.read_at)
+    row = ActionRow(NEWS, notice.at, "", "bell", notice.title, "", text, url, "Open", is_new=not notice.read_at)
+    return replace(row, is_shown_whole=notice.kind == upgrade_notices.KIND)
 
 
 def _drop_title(text: str, title: str) -> str:

@@ -368,8 +368,6 @@ def _validate_conventions(validator: Validator, conventions: dict[str, Any], mas
         validator.add_error("id_header", "is masked", "The ID identifies the message, so it can't be hidden.")
     if "is_original_base64" in conventions:
         fields["is_original_base64"] = bool(conventions["is_original_base64"])
-    if "removes_mapped_fields" in conventions:
-        fields["removes_mapped_fields"] = bool(conventions["removes_mapped_fields"])
     if "removed_headers" in conventions:
         fields["removed_headers"] = _validate_names(validator, "removed_headers", conventions["removed_headers"])
     return fields

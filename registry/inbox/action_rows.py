@@ -60,6 +60,8 @@ class ActionRow:
     """Set if the row concerns an integration, but `url` isn't one of its pages."""
     aside: str = ""
     """The finding's text for older versions that are still live."""
+    is_shown_whole: bool = False
+    """Whether its text isn't shortened, because no page has the rest."""
 
     @property
     def is_outage(self) -> bool:

@@ -19,7 +19,6 @@ from .authoring.tags import Tag, Tagging
 from .authoring.uploads import Upload
 from .catalog import Environment, System
 from .change_sets import AnnouncedDeprecation, ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep
-from .compatibility import Compatibility
 from .custom_fields import CustomField
 from .dead_letters.brokers import Broker, MessageSchema
 from .dead_letters.consumer_lags import ConsumerLag
@@ -54,7 +53,6 @@ from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.messages import MessageHour
 from .monitoring.observations import Measurement, Observation
-from .monitoring.promises import PromiseSummary
 from .monitoring.scenarios import FailedTest, ScenarioResult
 from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from .monitoring.telemetry import LeftOutCalls, NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer

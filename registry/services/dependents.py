@@ -101,7 +101,6 @@ _OF_PROPOSAL = (
     Dependent(models.HealthPoint, "integration", "health history in", OF_ENVIRONMENT),
     Dependent(models.Judgement, "integration", "the last judgement of", OF_INTEGRATION),
     Dependent(models.StoredCondition, "integration", "the conditions of", OF_INTEGRATION),
-    Dependent(models.PromiseSummary, "integration", "the checked promises of", OF_INTEGRATION),
     Dependent(models.AlertTest, "integration", "test alerts", "title"),
     Dependent(models.LoadedRules, "integration", "loaded rules of", OF_INTEGRATION),
     Dependent(models.LoadedRoutes, "integration", "loaded routes of", OF_INTEGRATION),

@@ -21,6 +21,7 @@ RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
     "task.retire": permissions.may_release,
     "task.review_override": permissions.may_end_override,
     "task.submit_change_set": permissions.may_edit,
+    "upgrade.switches_removed": permissions.may_manage_catalog,
     "webhook.gone": permissions.may_manage_catalog,
 }
 """The permission that a recipient needs, by kind of notice. `open_requests` checks those to sign."""

@@ -39,6 +39,7 @@ PATHS = {
     "system": "/systems/{}/",
     "take-up": "/integrations/{}/put-aside/{}/",
     "team": "/teams/{}/",
+    "upgrading": "/manual/upgrading/",
     "webhook": "/webhooks/{}/",
 }
 

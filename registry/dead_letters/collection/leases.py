@@ -52,7 +52,7 @@ class SourceLease:
         self.source.partitioner = current.partitioner
         self.source.allowed_destinations = current.allowed_destinations
         self.source.settings_version = current.settings_version
-        for name in (*CONVENTIONS, "removed_headers", "removes_mapped_fields"):
+        for name in (*CONVENTIONS, "removed_headers"):
             setattr(self.source, name, getattr(current, name))
         self.design.mask = Mask(current.masked)
         self.design.writer_schemas = SourceSchemas(self.source)

@@ -76,7 +76,8 @@ def preview(source: DeadLetterSource, index: int) -> Preview | None:
     for headers in (HeaderFields(sample.headers) for sample in samples):
         matched |= {path.lower() for path in paths if headers.get_value(path) is not None}
     for sample in samples:
-        matched |= {name.lower() for name, _ in flat_entries.list_fields(source, sample)}
+        for name, _ in flat_entries.list_fields(source, sample):
+            matched |= {name.lower(), f"$.{name.lower()}"}
     names = (*paths, *source.removed_headers)
     index %= len(latest)
     letter, payload = latest[index], samples[index]

@@ -33,8 +33,6 @@ def list_failure_names(source: DeadLetterSource, fields: list[tuple[str, str]]) 
 def list_removed_names(source: DeadLetterSource, fields: list[tuple[str, str]]) -> list[str]:
     """Return the fields that a redrive leaves out, unless that leaves none: Redis needs one."""
     unwanted_names = {name.removeprefix("$.") for name in source.removed_headers}
-    if source.removes_mapped_fields:
-        unwanted_names.update(list_failure_names(source, fields))
     removed_names = [name for name, _ in fields if name in unwanted_names]
     if len(removed_names) == len(fields):
         return []

@@ -31,7 +31,7 @@ def suggest(source: DeadLetterSource, payloads: Sequence[PlainPayload]) -> dict[
 
 def _list_sent_failure_names(source: DeadLetterSource, payloads: Sequence[PlainPayload]) -> list[str]:
     """Return the mapped failure fields of Redis entries that a redrive would send."""
-    if source.original_message_field or source.removes_mapped_fields:
+    if source.original_message_field:
         return []
     names = set()
     for payload in payloads:

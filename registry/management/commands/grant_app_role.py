@@ -25,8 +25,7 @@ RESTRICTED_RIGHTS: dict[str, tuple[str, ...]] = {
     "registry_scheduledrelease": ("SELECT", "INSERT", "UPDATE"),
     "registry_review": ("SELECT", "INSERT", "UPDATE"),
     "registry_signoff": ("SELECT", "INSERT", "UPDATE"),
-    # Release 0.2.0 updated this column while it ran during an upgrade.
-    "registry_description": ("SELECT", "INSERT", "UPDATE (breaking_changes)", "DELETE"),
+    "registry_description": ("SELECT", "INSERT", "DELETE"),
     "registry_referenceentry": ("SELECT", "INSERT", "DELETE"),
     "registry_thread": ("SELECT", "INSERT", "UPDATE"),
     "registry_comment": ("SELECT", "INSERT", "UPDATE"),

@@ -7,6 +7,7 @@ from django.db import connection
 from django.db.migrations.executor import MigrationExecutor
 
 from registry.services import search_entries, system_index
+from registry.services.notifications import upgrade_notices
 
 
 class Command(migrate.Command):
@@ -18,3 +19,4 @@ class Command(migrate.Command):
         if not executor.migration_plan(executor.loader.graph.leaf_nodes()):
             system_index.add_missing()
             search_entries.renew_outdated()
+            upgrade_notices.announce_removed_switches()

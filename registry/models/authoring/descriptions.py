@@ -40,8 +40,6 @@ class Description(models.Model):
     options = models.JSONField(default=dict)
     notes = models.JSONField(default=list)
     """What was not imported, and conflicts with the record."""
-    breaking_changes = models.JSONField(default=list)
-    """Unused. It stays while a release that selects it may run during an upgrade."""
     comparison = models.JSONField(null=True)
     """The changes since the description before it. Null for the first one, and if an earlier release saved it."""
     saved_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")

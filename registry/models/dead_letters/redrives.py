@@ -131,8 +131,6 @@ class RedriveJob(models.Model):
     """When a user last ended a wait. The redrive doesn't wait for messages that were sent before."""
     next_check_at = models.DateTimeField(null=True)
     """The earliest time at which the broker is asked again about unread and uncertain messages."""
-    consumer_note = models.CharField(max_length=500, blank=True, db_default="")
-    """Unused. It stays while a release that selects it may run during an upgrade."""
     needs_evidence = models.BooleanField(default=False, db_default=False)
     """Whether a wave waits for a person if the broker can't tell what became of the one before."""
     skipped_envelopes = models.PositiveIntegerField(default=0, db_default=0)

@@ -106,8 +106,6 @@ class DeadLetterSource(models.Model):
     """The fields of an envelope that hold the message that failed."""
     is_original_base64 = models.BooleanField(default=False, db_default=False)
     removed_headers = ArrayField(models.CharField(max_length=200), default=list, db_default=[])
-    removes_mapped_fields = models.BooleanField(default=False, db_default=False)
-    """Whether a Redis entry also loses its mapped failure fields. Only an upgrade straight from 0.6.0 turns it on."""
     is_regrouping = models.BooleanField(default=False, db_default=False)
     """Whether stale messages also get their cause anew."""
     settings_version = models.PositiveIntegerField(default=0, db_default=0)
@@ -158,9 +156,6 @@ class DeadLetterSource(models.Model):
     """When the broker last dropped messages, or may have, before they were collected."""
     unrecognized_at = models.DateTimeField(null=True)
     """When a message was last collected that may be a redriven one, changed beyond recognition."""
-    readers = models.JSONField(default=dict, db_default={})
-    """Unused, like `readers_at`. It stays while a release that selects it may run during an upgrade."""
-    readers_at = models.DateTimeField(null=True)
 
     objects = DeadLetterSourceQuerySet.as_manager()
 

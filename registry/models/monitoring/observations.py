@@ -27,8 +27,6 @@ class Measurement(models.Model):
     contract = models.CharField(max_length=100, blank=True)
     """Set if exactly one contract in force has calls between the two."""
     source = models.CharField(max_length=30)
-    selectors = models.JSONField()
-    """The selectors of the main source. Only release 0.3.0 read them."""
     parts = models.JSONField(default=dict, db_default={})
     """By source, for each pair that is included: the client's label and name, and the server's label and name."""
     counted_parts = models.JSONField(default=dict, db_default={})

@@ -77,7 +77,6 @@ class CallComparison:
             "integration_id": contracts[0].integration_id if len(integration_ids) == 1 else None,
             "contract": contracts[0].name if len(contracts) == 1 else "",
             "source": traffic.sources[0],
-            "selectors": parts[traffic.sources[0]],
             "parts": parts,
             "counted_parts": {name: parts[name] for name in traffic.exact_sources},
             "protocol": _find_protocol(traffic),

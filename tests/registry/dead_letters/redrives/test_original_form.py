@@ -1,20 +1,18 @@
 """The consumer gets what it got before: a Redis entry's fields, and a Kafka message's partition."""
 
-import json
+from importlib import import_module
 
 import pytest
-from django.test import Client
 from django.urls import reverse
 
-from registry.configuration.dead_letters import SourceSettingsEntry
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.content import flat_entries
+from registry.dead_letters.content import contents, flat_entries
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Destination
 from registry.dead_letters.redrives import messages
 from registry.models import Broker, DeadLetterSource
 from registry.models.dead_letters.sources import CONVENTIONS
-from registry.services.accounts import tokens
+from tests import database
 from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 
@@ -68,22 +66,17 @@ def list_sent_names(stream):
     return [name for name in entry if not name.startswith("x-registry-")]
 
 
-@pytest.mark.parametrize("changes", [{}, {"retention_days": 9}], ids=["unchanged", "changed"])
-def test_a_source_of_0_6_removes_mapped_fields_after_its_configuration_is_applied(
-    mapped_source, stream, start_redrive, ada, changes
-):
-    _, secret = tokens.issue_personal(name="ci", person=ada, by=ada)
-    client = Client(headers={"Authorization": f"Bearer {secret}"})
-    entry = client.get(f"/api/v1/dead-letter-sources/{mapped_source.pk}").json()
-    entry = {name: entry[name] for name in SourceSettingsEntry.model_fields} | changes
-    DeadLetterSource.objects.update(removes_mapped_fields=True)
+def test_the_upgrade_lists_the_mapped_fields_that_a_source_removed(mapped_source, stream, start_redrive, cora):
+    with database.as_owner() as cursor:
+        cursor.execute("UPDATE registry_deadlettersource SET removes_mapped_fields = true")
+        cursor.execute(import_module("registry.migrations.0171_without_switches").LIST_MAPPED_FIELDS)
+    page = text(sign_in(cora).get(reverse("source-conventions", args=[mapped_source.pk])))
 
-    files = {"sources.json": json.dumps({"dead-letter-sources": [entry]})}
-    response = client.post("/api/v1/apply", {"configuration": files}, "application/json")
     redriving.drive(start_redrive())
 
-    assert response.status_code == 200, response.text
     assert list_sent_names(stream) == ["order"]
+    assert "Headers to remove: " not in page
+    assert contents.preview(DeadLetterSource.objects.get(), 0).unmatched == []
 
 
 def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, start_redrive, cora):
@@ -96,19 +89,6 @@ def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, sta
 
     assert proposal not in text(saved_page)
     assert list_sent_names(stream) == ["order"]
-
-
-def test_a_source_of_0_6_removes_mapped_fields_until_that_is_turned_off(mapped_source, cora):
-    DeadLetterSource.objects.update(removes_mapped_fields=True)
-    client, url = sign_in(cora), reverse("source-conventions", args=[mapped_source.pk])
-    fields = form(client.get(url), "conventions")
-
-    assert "removes_mapped_fields" in fields
-    client.post(url, fields | {"removes_mapped_fields": "on"})
-    assert DeadLetterSource.objects.get().removes_mapped_fields
-    del fields["removes_mapped_fields"]
-    assert "Remove the mapped failure fields" not in text(client.post(url, fields, follow=True))
-    assert not DeadLetterSource.objects.get().removes_mapped_fields
 
 
 def test_redis_entry_is_never_emptied():
