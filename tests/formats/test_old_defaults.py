@@ -18,7 +18,12 @@ from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision
 from tests.drafts import save_section
 
 MIGRATION = import_module("registry.migrations.0170_comment_on_old_defaults")
-ADDRESSES = ["overview.criticality", "contracts.0.idempotency_header", "contracts.0.errors.1.action", "contracts.7.name"]
+ADDRESSES = [
+    "overview.criticality",
+    "contracts.0.idempotency_header",
+    "contracts.0.errors.1.action",
+    "contracts.7.name",
+]
 """The last one has no value, as after a save by release 0.5.0."""
 
 

@@ -20,7 +20,7 @@ from registry.dead_letters.content import payloads
 from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
-from registry.dead_letters.content.term_matching import FIRST_GRAMMAR, TermMatcher
+from registry.dead_letters.content.term_matching import GRAMMAR, TermMatcher
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
 from registry.services.background import queues
@@ -49,22 +49,17 @@ SKIPPED_STATES: dict[str, tuple[str, ...]] = {
 }
 
 
-def find_or_start(
-    source: DeadLetterSource, text: str, kind: str = Kind.TEXT, grammar: int = FIRST_GRAMMAR
-) -> LetterSearch:
+def find_or_start(source: DeadLetterSource, text: str, kind: str = Kind.TEXT) -> LetterSearch:
     """Return the search for a text. One that was done continues with the messages collected since. Raises Invalid."""
     try:
         cipher = SourceCipher(source.sealed_key)
     except DecryptionError as error:
         raise Invalid([Problem("body", "can't be searched", str(error))]) from None
-    _build_matcher(source, text, kind, grammar)  # Refuses a text that it doesn't understand, before that is stored.
-    language = kind if grammar == FIRST_GRAMMAR else f"{kind} {grammar}"
-    digest = cipher.digest(text if kind == Kind.TEXT else f"{language}\n{text}")
+    _build_matcher(source, text, kind)  # Refuses a text that it doesn't understand, before that is stored.
+    digest = cipher.digest(f"{kind} {GRAMMAR}\n{text}")
     now = timezone.now()
     defaults = {"sealed_text": cipher.close(text.encode(), "search"), "created_at": now, "advanced_at": now}
-    search, _ = LetterSearch.objects.get_or_create(
-        source=source, digest=digest, kind=kind, grammar=grammar, defaults=defaults
-    )
+    search, _ = LetterSearch.objects.get_or_create(source=source, digest=digest, kind=kind, defaults=defaults)
     if search.state != State.DONE or not _include_new_messages(search):
         return search
     deadline = time.monotonic() + FIRST_RUN_S
@@ -130,9 +125,9 @@ def _forget_excluded(search: LetterSearch, keys: set[int]) -> None:
             search.save(update_fields=("excluded",))
 
 
-def _build_matcher(source: DeadLetterSource, text: str, kind: str, grammar: int) -> ContentMatcher | TermMatcher:
+def _build_matcher(source: DeadLetterSource, text: str, kind: str) -> ContentMatcher | TermMatcher:
     mask = Mask(source.masked)
-    return ContentMatcher(text, mask) if kind == Kind.TEXT else TermMatcher(text, mask, grammar)
+    return ContentMatcher(text, mask) if kind == Kind.TEXT else TermMatcher(text, mask)
 
 
 def _select_searched(search: LetterSearch) -> QuerySet[DeadLetter]:
@@ -196,7 +191,7 @@ def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
     cipher = SourceCipher(search.source.sealed_key)
     schemas = SourceSchemas(search.source)
     text = cipher.open(search.sealed_text, "search").decode()
-    matcher = _build_matcher(search.source, text, search.kind, search.grammar)
+    matcher = _build_matcher(search.source, text, search.kind)
     if isinstance(matcher, TermMatcher):
         matcher.seen_fields.update(search.seen_fields)
     stored_payloads = Payload.objects.only("body", "headers", "key").in_bulk([letter.pk for letter in letters])

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from fnmatch import fnmatchcase
 from functools import cache
 
-from registry.dead_letters.content import first_search_grammar, masked_matching, search_parsing, search_terms
+from registry.dead_letters.content import masked_matching, search_parsing, search_terms
 from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.search_terms import Condition, Term
@@ -14,19 +14,18 @@ from registry.dead_letters.decoding import DecodedPayload
 from registry.design.record.findings import Problem
 from registry.support.errors import Invalid
 
-FIRST_GRAMMAR, GRAMMAR = 1, 3
-"""A stored search keeps the grammar with which it was typed."""
-EXACT_ERRORS_SINCE = 3
+GRAMMAR = 3
+"""The version of the search language. What is stored names it, so that a later version can tell."""
 _VALUE_END = r"""(?=[.:!?]*(?:[\s,;)\]}>"']|$)|&[\w.-]+=)"""
 """What ends a value in an error's text. A full stop only does at the end of a sentence."""
 _VALUE = rf"""(?:"([^"\n]*)"|'([^'\n]*)'|([^\s,;)]+?){_VALUE_END})"""
 
 
 class TermMatcher:
-    def __init__(self, text: str, mask: Mask, grammar: int = GRAMMAR) -> None:
+    def __init__(self, text: str, mask: Mask) -> None:
         """Raises Invalid."""
-        self.mask, self.grammar = mask, grammar
-        clauses = first_search_grammar.parse(text) if grammar == FIRST_GRAMMAR else search_parsing.parse(text)
+        self.mask = mask
+        clauses = search_parsing.parse(text)
         self.condition = search_terms.join(clauses, needs_all=True)
         self.exclusions = search_terms.list_exclusions(clauses)
         self.field_names = search_terms.list_fields(clauses)
@@ -72,20 +71,17 @@ class TermMatcher:
             return None
         if any(_has_value(term, fields.list_spellings(path)) for path in paths):
             return True
-        is_in_error = _is_in_error if self.grammar >= EXACT_ERRORS_SINCE else _begins_value_in_error
-        if not paths and is_in_error(term, column_text):
+        if not paths and _is_in_error(term, column_text):
             return True
         if not (paths or fields.is_body_read):
             return None
         masked_values = [value for path in paths for value in fields.masked_values.get(path, ())]
-        if self.grammar == FIRST_GRAMMAR:
-            return None if masked_values else False
         answers = {masked_matching.compare(term, value) for value in masked_values}
         if True in answers:
             return True
         if None in answers:
             return None
-        is_hidden_in_error = not paths and _begins_value_in_error(Term(HIDDEN, term.field), column_text)
+        is_hidden_in_error = not paths and _is_hidden_in_error(term.field, column_text)
         return None if is_hidden_in_error or fields.may_hide(term.field) else False
 
 
@@ -128,9 +124,6 @@ def _is_in_error(term: Term, column_text: str) -> bool:
     return bool(term.value and re.search(label + re.escape(term.value.casefold()) + _VALUE_END, text))
 
 
-def _begins_value_in_error(term: Term, column_text: str) -> bool:
-    """Like `_is_in_error`, but the value may go on after any punctuation."""
-    label = rf"\b{re.escape(term.field)}="
-    if term.is_pattern:
-        return _has_value(term, set(re.findall(rf"{label}([^\s,;)]+)", column_text.casefold(), re.IGNORECASE)))
-    return bool(re.search(rf"{label}{re.escape(str(term.value))}(?!\w)", column_text, re.IGNORECASE))
+def _is_hidden_in_error(field: str, column_text: str) -> bool:
+    """Whether the error text has a value for the field that begins with a masked part."""
+    return bool(re.search(rf"\b{re.escape(field)}={re.escape(HIDDEN)}(?!\w)", column_text, re.IGNORECASE))

@@ -386,7 +386,7 @@ def _require_same_request(
 def _strip_relative_times(selector_data: Mapping[str, Any]) -> dict[str, Any]:
     """Remove the times that follow from the clock, so that the same request a minute later is recognized."""
     time_keys = ("since", "until") if "age" in selector_data else ()
-    return {name: value for name, value in selector_data.items() if name not in (*time_keys, "shown_at", "grammar")}
+    return {name: value for name, value in selector_data.items() if name not in (*time_keys, "shown_at")}
 
 
 def get_max_rate(plans: Iterable[Plan]) -> int:

@@ -16,7 +16,6 @@ from psycopg.errors import QueryCanceled
 from registry.dead_letters import sources
 from registry.dead_letters.collection import rereading
 from registry.dead_letters.content import content_search, search_terms
-from registry.dead_letters.content.term_matching import GRAMMAR
 from registry.design.record.findings import Problem
 from registry.models import (
     ME,
@@ -85,8 +84,6 @@ class Selector:
     """A text or `field=value` in the body, the headers or the stack."""
     search: str = ""
     """The terms of the console's search: see `search_terms`."""
-    grammar: int | None = None
-    """The version of the language of `search`, if the selector was stored. Otherwise it is the current one."""
     searches_closed: bool = False
     """Whether `search` also reads the messages that are done or discarded."""
     newest: int | None = None
@@ -118,7 +115,6 @@ class Selector:
             group=_parse_group_id(validator, "group", raw.get("group")),
             limit=_parse_limit(validator, raw.get("limit")),
             age=age,
-            grammar=_parse_group_id(validator, "grammar", raw.get("grammar")),
             searches_closed=bool(raw.get("searches_closed")),
             newest=_parse_group_id(validator, "newest", raw.get("newest")),
             shown_at=shown_at,
@@ -194,7 +190,7 @@ class Selector:
         """Return the search for `search` or `body`, which is started if necessary. Raises Invalid."""
         if self.search:
             kind = LetterSearch.Kind.ALL_TERMS if self.searches_closed else LetterSearch.Kind.TERMS
-            return content_search.find_or_start(source, self.search, kind, self.grammar or GRAMMAR)
+            return content_search.find_or_start(source, self.search, kind)
         return content_search.find_or_start(source, self.body) if self.body else None
 
     def count_unindexed(self, source: DeadLetterSource) -> int:

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from registry.dead_letters.content.term_matching import FIRST_GRAMMAR, GRAMMAR
+from registry.dead_letters.content.term_matching import GRAMMAR
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
 from registry.models import DeadLetterSource, RedriveJob
@@ -15,7 +15,7 @@ SEALED = "sealed_search"
 def seal(selector: Selector, source: DeadLetterSource) -> dict[str, Any]:
     filters = selector.to_json()
     if search := filters.pop("search", ""):
-        filters.setdefault("grammar", GRAMMAR)
+        filters["grammar"] = GRAMMAR
         filters[SEALED] = SourceCipher(source.sealed_key).close(search.encode(), "search").hex()
     return filters
 
@@ -23,8 +23,9 @@ def seal(selector: Selector, source: DeadLetterSource) -> dict[str, Any]:
 def unseal(job: RedriveJob) -> dict[str, Any]:
     """Return the selector's JSON. Raises Invalid."""
     filters = dict(job.selector)
+    # A redrive with an earlier grammar selects no more messages, so its search is only displayed.
+    filters.pop("grammar", None)
     if sealed := filters.pop(SEALED, ""):
-        filters.setdefault("grammar", FIRST_GRAMMAR)
         try:
             filters["search"] = SourceCipher(job.source.sealed_key).open(bytes.fromhex(sealed), "search").decode()
         except DecryptionError as error:

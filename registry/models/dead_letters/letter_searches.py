@@ -24,8 +24,6 @@ class LetterSearch(models.Model):
         ALL_TERMS = "all_terms", "Terms, in all messages"
 
     kind = models.CharField(max_length=10, choices=Kind, default=Kind.TEXT, db_default=Kind.TEXT)
-    grammar = models.PositiveSmallIntegerField(default=1, db_default=1)
-    """The version of the language in which the terms are written."""
     source = models.ForeignKey(DeadLetterSource, on_delete=models.CASCADE, related_name="searches", db_index=False)
     digest = models.CharField(max_length=64)
     sealed_text = models.BinaryField()

@@ -1,12 +1,10 @@
-"""The page and the dialogs say how a search was understood, and stored searches keep their meaning."""
+"""The page and the dialogs say how a search was understood."""
 
 import json
 
 import pytest
 from django.urls import reverse
 
-from registry.dead_letters.content import content_search
-from registry.models import LetterSearch, RedriveJob
 from tests.console.browsing import text
 from tests.console.dead_letters.queues import queue as queue
 from tests.console.dead_letters.queues import read_count
@@ -41,20 +39,6 @@ def test_a_right_guess_at_a_masked_value_looks_like_a_wrong_one(queue, search):
     fail(queue, *[{"customer": {"city": "Malmo", "Malmo": 1}, "note": "Malmo", "shop": {"city": "Delft"}}] * 2)
     right, wrong = (text(queue.open(search=search.format(city))).replace(city, "") for city in ("Malmo", "Paris"))
     assert right == wrong
-
-
-def test_a_stored_redrive_and_its_search_keep_their_grammar(queue):
-    queue.allow()
-    fail(queue, {"total": "1,5"}, {"total": "1"})
-    search = "total=1,5 OR total=7"
-    queue.press(queue.open_dialog(search=search), "retry", act="send")
-    job = RedriveJob.objects.get()
-    del job.selector["grammar"]  # As release 0.8.0 stored it.
-    job.save(update_fields=["selector"])
-    earlier = content_search.find_or_start(queue.source, search, LetterSearch.Kind.TERMS)
-    assert earlier.matches == [queue.source.letters.earliest("pk").pk]
-    assert [entry[b"body"] for entry in queue.work()] == [b'{"total": "1,5"}']
-    assert read_count(queue.open(search=search)) == 1
 
 
 def test_a_search_that_misses_says_why(queue):

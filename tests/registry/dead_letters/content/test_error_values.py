@@ -5,7 +5,7 @@ import pytest
 from registry.dead_letters import decoding
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.payloads import PlainPayload
-from registry.dead_letters.content.term_matching import GRAMMAR, TermMatcher
+from registry.dead_letters.content.term_matching import TermMatcher
 from registry.dead_letters.decoding.base import NoSchemas
 
 TENANTS = ("nordic", "nordic-test", "nordic.eu", "nordic/2", "nordic:1", "nordic@x", "nordic+", "2", "2.1", "Straße")
@@ -15,9 +15,9 @@ SENTENCES = (
 )
 
 
-def is_selected(search, error, grammar=GRAMMAR):
+def is_selected(search, error):
     payload = decoding.decode(PlainPayload(b'{"order": 1}', (), None), NoSchemas())
-    return TermMatcher(search, Mask(()), grammar).examine(error, payload)
+    return TermMatcher(search, Mask(())).examine(error, payload)
 
 
 @pytest.mark.parametrize("sentence", SENTENCES)
@@ -28,7 +28,3 @@ def test_a_value_selects_only_itself(sentence):
         assert is_selected("tenant!=nordic", error) == (written != "nordic")
         assert is_selected("tenant=nordic*", error) == written.startswith("nordic")
         assert is_selected("tenant=*", error) and not is_selected("status=*", error)
-
-
-def test_a_stored_search_selects_what_it_did():
-    assert is_selected("tenant=nordic", "tenant=nordic-test", grammar=2)
