@@ -11,6 +11,11 @@ from registry.design.record import documents
 from tests.registry.design.consequences import describe_consequences
 from tests.registry.design.rules.sample import SAMPLE, edit_sample
 
+ROUTED_ALERTS = (
+    "“Error rate above 5 % for 5 minutes”, “integration_latency_seconds above 1.5 s for 5 minutes”, "
+    "“Open circuit breaker for 20 seconds”, “Dead letters above 50 for 15 minutes”, "
+    "“Consumer lag above 1000 messages for 5 minutes”"
+)
 POLICY = "contracts.0.policy"
 
 
@@ -172,13 +177,14 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     ),
     (
         {"monitoring.alert_routes.0.target": "payments-on-call"},
-        [
-            "neutral: Alerts: “Open circuit breaker for 20 seconds” is meant for "
-            "PagerDuty checkout-on-call → PagerDuty payments-on-call"
-        ],
+        [f"neutral: Alerts: {ROUTED_ALERTS} are meant for PagerDuty checkout-on-call → PagerDuty payments-on-call"],
     ),
     (
         {"monitoring.alert_routes": []},
+        [f"worse: Alerts: {ROUTED_ALERTS} are meant for PagerDuty checkout-on-call → nobody"],
+    ),
+    (
+        {"monitoring.alert_routes.0.alerts": SAMPLE["monitoring"]["alert_routes"][0]["alerts"][1:]},
         ["worse: Alerts: “Open circuit breaker for 20 seconds” is meant for PagerDuty checkout-on-call → nobody"],
     ),
     ({"overview.purpose": "Other words.", "testing": {}}, []),

@@ -1958,6 +1958,21 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {
+            "monitoring.metrics.4.name": "orders_dlq_depth",
+            "sla.availability_percent": None,
+            "sla.error_rate_percent": None,
+        },
+        [
+            (
+                "alert-for-nobody",
+                "monitoring.alert_routes",
+                "Nobody gets “Dead letters above 50 for 15 minutes” and “Synthetic check failed”.",
+                "Add a route, or tick them on a route.",
+            )
+        ],
+    ),
+    (
         {"monitoring.metrics.2.name": "integration_latency_p99_ms", "monitoring.metrics.2.threshold": "0.8"},
         [
             (

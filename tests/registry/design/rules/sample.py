@@ -260,7 +260,13 @@ SAMPLE: dict[str, Any] = {
                 "channel": "pagerduty",
                 "target": "checkout-on-call",
                 "escalation": "On-call engineer, team lead after 15 minutes",
-                "alerts": ["integration_circuit_open"],
+                "alerts": [
+                    "integration_circuit_open",
+                    "integration_error_rate",
+                    "integration_latency_seconds",
+                    "integration_dlq_depth",
+                    "integration_consumer_lag",
+                ],
             }
         ],
     },
