@@ -48,7 +48,7 @@ class SyntheticCheck(models.Model):
     is_endpoint_signed = models.BooleanField(default=False, db_default=False)
     """Whether the record named that server when it was chosen."""
     client_secret = models.CharField(max_length=100, blank=True, default="", db_default="")
-    """The file with the client's credentials. It isn't in `secret`, which 0.9.0 would send to the provider."""
+    """The file with the client's credentials. Unlike `secret`, it is never sent to the provider."""
     started_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     started_at = models.DateTimeField()
     due_at = models.DateTimeField(null=True)

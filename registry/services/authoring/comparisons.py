@@ -88,7 +88,6 @@ def _dump(previous: Description, comparison: Comparison) -> dict[str, Any]:
             ]
             for effect in comparison.effects
         ],
-        # Kept apart, because processes of 0.4.0 read the effects during an upgrade.
         "details": [
             [position, _clean(effect.keyword), effect.example and list(map(_clean, effect.example))]
             for position, effect in enumerate(comparison.effects)

@@ -437,7 +437,6 @@ def _build_sign_off(
         meaning=review.get_meaning(role),
         content_hash=review.content_hash,
         section_hashes=review.get_hashes_to_sign(role),
-        # Inside `saw`, so that earlier releases of the registry can verify the signature too.
         saw=displayed_page | {"authentication": proof} | teams | alone | covered,
         signed_at=at,
     )

@@ -119,7 +119,7 @@ def test_the_provider_gets_only_the_token(check, pipeline, issuer, provider, rea
     assert run_again(check).outcome == "passed"
     assert issuer.received[0] == {"grant_type": "client_credentials", "scope": "read list"}
     assert provider.received == ["Bearer fresh"]
-    assert check.secret == "", "0.9.0 would send it to the provider"
+    assert check.secret == "", "that secret would be sent to the provider"
 
 
 def test_the_secret_goes_only_to_the_chosen_endpoint(check, pipeline, stranger, secret_file):
