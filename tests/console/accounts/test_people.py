@@ -73,7 +73,7 @@ def test_many_teams_are_entered_by_name(ada, ann):
 
 def test_administrators_cannot_lock_themselves_out(ada):
     client = sign_in(ada)
-    assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("active/", "invite/")] == [403, 403]
+    assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("deactivate/", "invite/")] == [403, 403]
     fields: dict[str, Any]
     for fields in ({"roles": []}, {"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
         assert edit(client, f"/people/{ada.pk}/", {"roles": "administrators", **fields}).status_code == 400

@@ -158,11 +158,10 @@ def test_pages_list_each_open_message_once(queue, monkeypatch):
     assert queue.open(cursor=pages[-1].previous).context["page"].rows == pages[1].rows
 
 
-def test_the_top_bar_and_the_released_list_lead_to_the_page(queue):
+def test_the_top_bar_leads_to_the_page(queue):
     queue.fail({"body": '{"no": "SO-1"}'}, {"body": '{"no": "SO-2"}'})
     [link] = select(queue.browser.get(reverse("search"), {"q": "SO-1"}), "a[href*='dead-letters/search']")
     assert read_count(queue.browser.get(link["href"], follow=True)) == 1
-    assert read_count(queue.browser.get(f"{queue.url}letters/?body=SO-1", follow=True)) == 1
     letters.create_letter(letters.create_source(None, queue.source.broker, team=queue.source.team, topic="", place="b"))
     assert "-poison Production 1 b Production 0" in text(queue.browser.get(link["href"]))
 

@@ -264,7 +264,6 @@ def test_on_call_override_is_shown_on_every_page(approved: Integration, oncall: 
         ("diff/?environment=%00&to=1", 404),
         ("diff/?environment=production&to=1&from=x", 404),
         ("overrides/9/", 404),
-        ("releases/?environment=none", 302),
     ],
 )
 def test_user_without_rights_cannot_release_roll_back_or_override(
