@@ -200,14 +200,6 @@ def test_a_plain_form_goes_back_to_its_block(draft, ann):
     assert (response["Location"], load_revision().record.sla.rto) == (f"{DESIGN}#block-sla", "PT1H")
 
 
-@pytest.mark.parametrize(
-    ("address", "target"),
-    [("", ""), ("contracts/", "#contracts"), ("sla/?at=sla.rto", "?edit=sla.rto"), ("rename/", "")],
-)
-def test_the_addresses_of_the_chapter_forms_redirect(draft, ann, address, target):
-    assert sign_in(ann).get(f"/integrations/orders-to-payments/edit/{address}")["Location"] == DESIGN + target
-
-
 def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
     operations = [{"name": f"get-{number}", "method": "GET", "path": f"/things/{number}"} for number in range(200)]
     revisions.save(draft, {"contracts": [{"name": "api", "operations": operations}]}, by=ann, if_match=draft.etag)

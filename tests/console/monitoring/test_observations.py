@@ -101,12 +101,12 @@ def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("action", "outcome"), [("draft", "1 of 3 drafted."), ("ignore", "1 pair ignored.")])
+@pytest.mark.parametrize(("action", "outcome"), [("decide", "1 of 3 drafted."), ("ignore", "1 pair ignored.")])
 def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, outcome):
-    posted = {action: "", "consumer_team": "payments", "selected": [*select_all(), 999_999]}
+    posted = {"consumer_team": "payments", "selected": [*select_all(), 999_999]}
     name_rules.ignore("cron", by=ann)
     comparing.compare()
-    page = text(sign_in(ann).post("/observations/decide/", posted, follow=True))
+    page = text(sign_in(ann).post(f"/observations/{action}/", posted, follow=True))
     assert "The list has changed: 2 of 3 selected are no longer in it." in page and outcome in page
 
 
