@@ -13,7 +13,7 @@ class Figure(NamedTuple):
 
 
 def select(page, selector):
-    return BeautifulSoup(page.content, "html.parser").select(selector)
+    return BeautifulSoup(page.content, "lxml").select(selector)
 
 
 def read_visible(element):

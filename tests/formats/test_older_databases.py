@@ -21,6 +21,7 @@ import os
 import re
 import subprocess
 from contextlib import ExitStack
+from dataclasses import dataclass
 from functools import cache
 
 import psycopg
@@ -60,6 +61,7 @@ loader = MigrationLoader(connection)
 assert {*loader.applied_migrations} <= {*loader.disk_migrations, *REMOVED_MIGRATIONS}, "its backup would be refused"
 """
 FINISH_REVIEW = """
+from io import StringIO
 from django.core.management import call_command
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Integration, Person, Review
@@ -69,7 +71,7 @@ for role, username in (("provider_lead", "paul"), ("approver", "zoe")):
     signer = Person.objects.get(username=username)
     assert Review.objects.waiting_for(signer).get().role == role
     reviews.sign(review, role=role, by=signer, password=username, seen_hash=review.content_hash)
-call_command("verify", "--all")
+call_command("verify", "--all", stdout=StringIO())
 assert not Integration.objects.get().revisions.filter(indexed_systems=None).exists()
 print("in force:", Integration.objects.get().in_force.version)
 print(payloads.decrypt(DeadLetter.objects.get()).body.decode())
@@ -93,31 +95,47 @@ for finding in revisions.check_record(base, incomplete):
     if finding.code == "rto-missing":
         print(f"{finding.code}: {finding.severity}")
 """
+LIST_NOTICES = """
+from registry.models import Notice
+for notice in Notice.objects.filter(kind="upgrade.switches_removed"):
+    print(f"notice to {notice.person}:", [release for release in ("0.4.0", "0.6.0") if release in notice.text])
+"""
+GRANT = f"""
+from django.core.management import call_command
+call_command("grant_app_role", "--role", "{template_database.APP_ROLE}")
+"""
+
+
+@dataclass(frozen=True)
+class Restored:
+    url: str
+    output: str
+    """What the scripts printed. They share a process, because its start takes longer than most of them."""
 
 
 @pytest.fixture(scope="module")
-def migrate_dump():
-    """`migrate_dump(path)` restores and migrates a dump once, and returns the name of its database."""
+def restore_dump():
+    """`restore_dump(path)` restores and migrates a dump once, and runs the scripts on it."""
     with ExitStack() as databases:
 
         @cache
-        def migrate(dump):
-            name = f"format_{dump.name.partition('.')[0]}_{os.getpid()}"
-            url = databases.enter_context(create_database(name))
+        def restore(dump):
+            url = databases.enter_context(create_database(f"format_{dump.name.partition('.')[0]}_{os.getpid()}"))
             command = [str(find_postgres_bin() / "psql"), "-q", "-v", "ON_ERROR_STOP=1", url]
             subprocess.run(command, input=lzma.decompress(dump.read_bytes()), stdout=subprocess.DEVNULL, check=True)
             subprocess.run([*command, "-c", ADD_TOKEN], check=True)
-            template_database.migrate(psycopg.conninfo.conninfo_to_dict(url), name)
-            return name
+            manage(url, "migrate", "--skip-checks")
+            scripts = [GRANT, PROVE_AND_OPEN, JUDGE_CHANGES, LIST_NOTICES]
+            if dump != FORMATS[0]:
+                scripts.append(FINISH_REVIEW)
+            return Restored(url, manage(url, "shell", "--no-imports", "-c", "".join(scripts)))
 
-        yield migrate
+        yield restore
 
 
 @pytest.fixture
-def restored(request, migrate_dump):
-    """The URL of this test's own copy of a dump that was migrated to the current version."""
-    with create_database(f"restored_{os.getpid()}", template=migrate_dump(request.param)) as url:
-        yield url
+def restored(request, restore_dump):
+    return restore_dump(request.param)
 
 
 @pytest.mark.parametrize(
@@ -139,11 +157,10 @@ def restored(request, migrate_dump):
     indirect=["restored"],
 )
 def test_older_database_migrates_with_valid_signatures_and_events(restored, events, contents):
-    output = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
-    assert "unchanged since they were signed" in output
-    assert events in output
-    assert contents in output
-    assert "all pages open" in output
+    assert "unchanged since they were signed" in restored.output
+    assert events in restored.output
+    assert contents in restored.output
+    assert "all pages open" in restored.output
 
 
 @pytest.mark.parametrize(
@@ -153,9 +170,8 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
     indirect=["restored"],
 )
 def test_older_database_can_finish_its_review_and_read_its_letter(restored, version):
-    output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
-    assert f"in force: {version}" in output
-    assert '{"order": 1, "price": 19.90}' in output
+    assert f"in force: {version}" in restored.output
+    assert '{"order": 1, "price": 19.90}' in restored.output
 
 
 @pytest.mark.parametrize(
@@ -165,8 +181,18 @@ def test_older_database_can_finish_its_review_and_read_its_letter(restored, vers
     indirect=["restored"],
 )
 def test_older_database_keeps_its_rules(restored, has_wording_rule):
-    output = manage(restored, "shell", "--no-imports", "-c", JUDGE_CHANGES)
-    assert f"descriptive: False, set-up: False, wording: {has_wording_rule}, rto-missing: error" in output
+    assert f"descriptive: False, set-up: False, wording: {has_wording_rule}, rto-missing: error" in restored.output
+
+
+@pytest.mark.parametrize(
+    ("restored", "release"),
+    list(zip(FORMATS, [*["0.4.0"] * 4, None, "0.6.0", *[None] * 4, "0.4.0"], strict=True)),
+    ids=FORMAT_NAMES,
+    indirect=["restored"],
+)
+def test_the_administrator_hears_of_a_switch_that_was_on(restored, release):
+    notices = re.findall("notice to .*", restored.output)
+    assert notices == ([f"notice to ada: ['{release}']"] if release else [])
 
 
 @pytest.mark.parametrize(
@@ -176,20 +202,20 @@ def test_older_database_keeps_its_rules(restored, has_wording_rule):
     indirect=["restored"],
 )
 def test_tokens_are_pinned_to_the_release_that_the_database_ran(restored, release):
-    with psycopg.connect(restored) as database:
+    with psycopg.connect(restored.url) as database:
         assert database.execute("SELECT DISTINCT pinned_release FROM registry_token").fetchall() == [(release,)]
 
 
 @pytest.mark.parametrize("restored", FORMATS[6:], ids=FORMAT_NAMES[6:], indirect=True)
 def test_a_database_that_has_pins_keeps_them(restored):
-    with psycopg.connect(restored) as database:
+    with psycopg.connect(restored.url) as database:
         pins = database.execute("SELECT pinned_release FROM registry_token ORDER BY id").fetchall()
     assert pins == [("0.6.0",), ("0.6.0",), ("",), ("0.7.0",), ("",)]
 
 
 @pytest.mark.parametrize("restored", FORMATS[8:], ids=FORMAT_NAMES[8:], indirect=True)
 def test_counts_of_messages_and_delivered_files_are_kept(restored):
-    with psycopg.connect(restored) as database:
+    with psycopg.connect(restored.url) as database:
         counts = database.execute("SELECT processed, duplicates, retried, dead FROM registry_messagehour").fetchall()
         assert counts == [(40, 3, 2, 1)]
         assert database.execute("SELECT name FROM registry_filedelivery").fetchall() == [("orders.csv",)]
@@ -207,7 +233,7 @@ def dump_schema(database_url):
 def test_migrated_older_database_has_the_current_schema(restored):
     params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
     new = template_database.database_url(params | {"dbname": template_database.template_name()})
-    assert dump_schema(restored) == dump_schema(new)
+    assert dump_schema(restored.url) == dump_schema(new)
 
 
 def test_every_storage_format_has_a_dump():

@@ -65,7 +65,7 @@ def create_record(by: Person, **document: Any) -> Client:
 
 
 def read_note(browser: Client) -> str:
-    page = BeautifulSoup(browser.get("/integrations/wiki-page/design/").content, "html.parser")
+    page = BeautifulSoup(browser.get("/integrations/wiki-page/design/").content, "lxml")
     note = str(page.select_one(".free-text"))
     note = re.sub(r"</?(strong|em|code|a|sub)\b[^>]*>", "", note)
     return " ".join(unescape(re.sub("<[^>]+>", " ", note)).split())

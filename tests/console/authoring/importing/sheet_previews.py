@@ -9,7 +9,7 @@ def upload(client, person, text):
 
 
 def assign(response, meanings):
-    page = BeautifulSoup(response.text, "html.parser")
+    page = BeautifulSoup(response.text, "lxml")
     names = {
         " ".join(label.text.split()): page.find_all(id=label["for"])[0]["name"]
         for label in page.select("#assignments label[for]")
@@ -20,5 +20,5 @@ def assign(response, meanings):
 def tick_rows(response):
     return {
         box["name"]: box["value"]
-        for box in BeautifulSoup(response.text, "html.parser").select("[aria-labelledby=words] input")
+        for box in BeautifulSoup(response.text, "lxml").select("[aria-labelledby=words] input")
     }

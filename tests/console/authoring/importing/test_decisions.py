@@ -25,7 +25,7 @@ def read_ticked(text, lines=()):
 
 
 def select_text(page, selector):
-    return " ".join(BeautifulSoup(page.text, "html.parser").select(selector)[0].text.split())
+    return " ".join(BeautifulSoup(page.text, "lxml").select(selector)[0].text.split())
 
 
 @pytest.mark.parametrize("heading", ["Export (retired in 2023, for reference only)", "~~Export~~"])

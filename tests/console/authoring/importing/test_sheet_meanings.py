@@ -42,12 +42,12 @@ def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
     url = upload(client, ann, f"{sides},Protocol,Extra\nShop,Ledger,REST,High\n")
     first_page = client.get(url)
     [name] = assign(first_page, {"Extra": ""})
-    options = BeautifulSoup(first_page.text, "html.parser").select(f'[name="{name}"] > option')
+    options = BeautifulSoup(first_page.text, "lxml").select(f'[name="{name}"] > option')
     ignored = []
     for meaning in {option["value"] for option in options} - {"note:", "skip"}:
         response = client.post(url, {name: meaning, "refresh": "1"})
         [new] = response.context["plan"].landscape.integrations.values()
-        page: Any = BeautifulSoup(response.text, "html.parser")
+        page: Any = BeautifulSoup(response.text, "lxml")
         beside = page.find(id=page.select_one(f'[name="{name}"]')["aria-describedby"]).text
         if ("Extra: High" in str(new.document)) != ("Kept as a note" in beside):
             ignored.append(meaning)
@@ -58,7 +58,7 @@ def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
 
 def test_new_integration_leads_a_spreadsheet_to_its_import(client, ann):
     client.force_login(ann)
-    page: Any = BeautifulSoup(client.get("/integrations/new/").text, "html.parser")
+    page: Any = BeautifulSoup(client.get("/integrations/new/").text, "lxml")
     assert page.main.find("a", string="Import a spreadsheet")["href"] == "/landscape/import/"
 
     sheet = SimpleUploadedFile("Flows.CSV", FLOWS.encode())
@@ -82,5 +82,5 @@ def test_a_list_of_systems_creates_no_drafts(client, ann):
 
 def test_teams_that_the_person_may_not_create_need_attention(client, ann):
     preview = client.get(upload(client, ann, "System,Team\nShop,Sales\n"))
-    teams = BeautifulSoup(preview.text, "html.parser").select_one("#teams[open]")
+    teams = BeautifulSoup(preview.text, "lxml").select_one("#teams[open]")
     assert teams and teams.select("summary .is-attention") and "Skipped" in teams.text
