@@ -178,3 +178,9 @@ def count_imbalance() -> int:
 def set_second_person_limit(source: DeadLetterSource, count: int) -> None:
     Environment.objects.update(second_person_above=count)
     source.broker.environment.refresh_from_db()
+
+
+def park(*letters: DeadLetter, by: Person) -> None:
+    """Store what a person's parking left in older databases. Today only the registry parks messages."""
+    keys = [letter.pk for letter in letters]
+    ledger.move_all(keys, DeadLetter.State.OPEN, DeadLetter.State.PARKED, by=by, reason="Later", at=timezone.now())

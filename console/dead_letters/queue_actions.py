@@ -24,7 +24,6 @@ from registry.support.errors import DomainError, NotAllowed
 
 Action = Callable[[DeadLetterSource, Iterable[int], str, Person], int]
 ACTIONS: Mapping[str, tuple[str, Action]] = {
-    "park": ("set aside", lambda source, keys, reason, by: actions.park(source, keys, reason=reason, by=by)),
     "reopen": ("open again", lambda source, keys, reason, by: actions.reopen(source, keys, reason=reason, by=by)),
     "archive": ("set aside", lambda source, keys, reason, by: actions.archive(source, keys, reason=reason, by=by)),
     "done": ("done", lambda source, keys, reason, by: actions.mark_done(source, keys, reason=reason, by=by)),

@@ -1,4 +1,4 @@
-"""Actions on individual dead letters: park, reopen, archive, discard, assign, and resolve an uncertain delivery."""
+"""Actions on individual dead letters: reopen, archive, discard, assign, and resolve an uncertain delivery."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -33,7 +33,6 @@ MAX_NOTE_LENGTH = 5_000
 MAX_LOGGED_LETTERS = 100
 """The maximum number of messages an audit event lists. The event always states the total."""
 State = DeadLetter.State
-PARKABLE = (State.OPEN,)
 REOPENABLE = (State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
 ARCHIVABLE = (State.OPEN, State.PARKED)
 DISCARDABLE = (State.OPEN, State.PARKED, State.ARCHIVED)
@@ -44,12 +43,6 @@ SETTLED_LABELS: dict[str, str] = {
     State.OPEN: "is open again",
 }
 """Describes the state of a message after its uncertain delivery was resolved by hand."""
-
-
-@transaction.atomic
-def park(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Person) -> int:
-    """Set open messages aside until they are reopened. Return how many were parked."""
-    return _move_letters(source, keys, PARKABLE, State.PARKED, "letter.parked", reason=reason, by=by)
 
 
 @transaction.atomic

@@ -210,7 +210,7 @@ def may_review_override(person: Person, override: Override) -> bool:
 
 
 def may_redrive(person: Person) -> bool:
-    """Whether the user may redrive, edit, park and close dead letters."""
+    """Whether the user may redrive, edit, set aside and close dead letters."""
     return has_permission(person, "redrive_letters")
 
 

@@ -17,10 +17,10 @@ pytestmark = pytest.mark.quick
 def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
     broker = letters.create_broker(Environment.objects.get(slug="production"))
     source = letters.create_source(approved, broker, by=ops)
-    decided.park(source, [letters.create_letter(source).pk], reason="Until Monday", by=oncall)
+    decided.archive(source, [letters.create_letter(source).pk], reason="Until Monday", by=oncall)
     page = sign_in(ops).get(reverse("audit-log"), {"kind": "letter."})
-    assert '<span title="letter.parked">Dead letters parked</span>' in page.text
-    assert '<option value="letter.parked">Dead letters parked</option>' in page.content.decode()
+    assert '<span title="letter.archived">Dead letters archived</span>' in page.text
+    assert '<option value="letter.archived">Dead letters archived</option>' in page.content.decode()
 
 
 def test_webhook_can_subscribe_to_dead_letter_events(ada: Person) -> None:

@@ -210,9 +210,9 @@ def test_invalid_filter_causes_no_server_error(
 
 
 @pytest.mark.slow
-def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSource, oncall: Person) -> None:
+def test_letters_are_set_aside_reopened_and_discarded(source: DeadLetterSource, oncall: Person) -> None:
     client, dead_letters = sign_in(oncall), [letters.create_letter(source) for _ in range(3)]
-    for action, state in (("park", "parked"), ("reopen", "open"), ("archive", "archived")):
+    for action, state in (("archive", "archived"), ("reopen", "open"), ("archive", "archived")):
         post_action(client, source, action, *dead_letters[:2])
         assert [letter.state for letter in source.letters.order_by("pk")] == [state, state, "open"]
     confirm_url = post_action(client, source, "discard", *dead_letters[:2], reason="Test orders")["Location"]
@@ -231,11 +231,11 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
 def test_refused_action_shows_the_reason_and_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
     client, letter = sign_in(oncall), letters.create_letter(source)
     address = reverse("source", args=[source.pk])
-    unmarked = client.post(address, {"act": "park", "why": "Sold out"})
+    unmarked = client.post(address, {"act": "archive", "why": "Sold out"})
     assert (unmarked.status_code, "No messages selected." in text(unmarked)) == (400, True)
     assert 'value="Sold out"' in unmarked.content.decode()
     letters.create_letter(source)
-    response = client.post(address, {"act": "park", "letter": letter.pk})
+    response = client.post(address, {"act": "archive", "letter": letter.pk})
     assert (response.status_code, "Why is missing. Write a few words." in text(response)) == (400, True)
     # The selection and the input are kept.
     assert list_checked_ids(response) == [str(letter.pk)]
@@ -260,7 +260,7 @@ def test_team_member_reads_letters_but_cannot_act(source: DeadLetterSource, mia:
         assert client.get(reverse(name, args=[key])).status_code == 200
     assert post_action(client, source, "archive", letter).status_code == 403
     assert client.get(post_action(client, source, "discard", letter)["Location"]).status_code == 403
-    for form_data in ({"act": "park", "why": "x"}, {"act": "reveal", "path": "body/email", "why": "x"}):
+    for form_data in ({"act": "archive", "why": "x"}, {"act": "reveal", "path": "body/email", "why": "x"}):
         assert client.post(reverse("letter", args=[letter.pk]), form_data).status_code == 403
     assert client.get(reverse("letter-edit", args=[letter.pk])).status_code == 403
     assert source.letters.get().state == "open"

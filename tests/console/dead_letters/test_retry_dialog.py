@@ -21,6 +21,7 @@ from tests.console.dead_letters.team_source import RETRY, TOPIC
 from tests.console.dead_letters.team_source import broker as broker
 from tests.console.dead_letters.team_source import source as source
 from tests.console.dead_letters.team_source import valkey as valkey
+from tests.letters import park
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
 
@@ -167,7 +168,7 @@ def test_new_environments_get_the_rule_of_their_installation(catalog, ada):
 
 def test_people_see_seven_states(source, valkey, lead):
     first, second, third, _ = source.letters.order_by("pk")
-    actions.park(source, [first.pk], reason="Later", by=lead)
+    park(first, by=lead)
     actions.archive(source, [second.pk], reason="Later", by=lead)
     send(lead, open_dialog(lead, source, letters=third.pk))
     background.drive_redrives()

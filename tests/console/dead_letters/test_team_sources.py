@@ -69,7 +69,7 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
 def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_on_call):
     background.count_depths()
     letter, client = source.letters.earliest("pk"), sign_in(ops_on_call)
-    actions.park(source, [source.letters.latest("pk").pk], reason="Later", by=ops_on_call)
+    actions.archive(source, [source.letters.latest("pk").pk], reason="Later", by=ops_on_call)
     urls = [reverse(name, args=[source.pk]) for name in ("source", "redrive-new")]
     urls += ["/", reverse("dead-letters"), reverse("connections"), reverse("cause", args=[source.pk, letter.group_id])]
     assert [url for url in urls if source.team.name not in text(client.get(url))] == []
@@ -80,7 +80,7 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
         .status_code
         == 302
     )
-    assert Event.objects.get(kind="letter.parked").subject == f"team/payments/production/source/{source.pk}"
+    assert Event.objects.get(kind="letter.archived").subject == f"team/payments/production/source/{source.pk}"
     [gauge] = [family for family in ContentCollector().collect() if family.name == "registry_dead_letters_waiting"]
     assert [sample.labels["integration"] for sample in gauge.samples] == ["team/payments"]
     assert collecting.prune(at=redriving.get_future_time(40)) == 1, "only the one that a person has parked"

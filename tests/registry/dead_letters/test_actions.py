@@ -37,16 +37,16 @@ def source(approved: Integration, ops_on_call: Person) -> DeadLetterSource:
 
 def test_parked_and_archived_letters_can_be_reopened(source: DeadLetterSource, ops_on_call: Person) -> None:
     keys = [factories.create_letter(source).pk for _ in range(3)]
-    assert actions.park(source, keys[:2], reason="Broken for good", by=ops_on_call) == 2
-    assert actions.archive(source, keys[1:], reason="Old", by=ops_on_call) == 2
+    factories.park(*source.letters.filter(pk__in=keys[:2]), by=ops_on_call)
+    assert actions.archive(source, keys[1:], reason="Broken for good", by=ops_on_call) == 2
     assert actions.reopen(source, keys, reason="Mended", by=ops_on_call) == 3
     kinds = Event.objects.filter(kind__startswith="letter.").order_by("id").values_list("kind", flat=True)
-    assert list(kinds) == ["letter.parked", "letter.archived", "letter.reopened"]
-    event = Event.objects.get(kind="letter.parked")
+    assert list(kinds) == ["letter.archived", "letter.reopened"]
+    event = Event.objects.get(kind="letter.archived")
     assert event.subject == f"integration/orders-to-payments/production/source/{source.pk}"
     assert event.details == {
         "count": 2,
-        "letters": keys[:2],
+        "letters": keys[1:],
         "source": source.place,
         "topic": "orders.events",
         "why": "Broken for good",
@@ -58,14 +58,14 @@ def test_action_requires_reason_permission_and_a_matching_letter(
 ) -> None:
     letter = factories.create_letter(source)
     with pytest.raises(NotAllowed):
-        actions.park(source, [letter.pk], reason="Because", by=mallory)
+        actions.archive(source, [letter.pk], reason="Because", by=mallory)
     with pytest.raises(Invalid, match="why: is missing"):
-        actions.park(source, [letter.pk], reason=" ", by=ops_on_call)
+        actions.archive(source, [letter.pk], reason=" ", by=ops_on_call)
     with pytest.raises(Conflict, match="None of them is in a state"):
         actions.reopen(source, [letter.pk], reason="Because", by=ops_on_call)
     other = factories.create_source(factories.get_integration(source), source.broker)
     with pytest.raises(Conflict):
-        actions.park(other, [letter.pk], reason="Because", by=ops_on_call)
+        actions.archive(other, [letter.pk], reason="Because", by=ops_on_call)
 
 
 def test_discard_deletes_the_content_and_keeps_the_row(source: DeadLetterSource, ops_on_call: Person) -> None:

@@ -56,7 +56,7 @@ def list_states(source: DeadLetterSource) -> list[str]:
 
 def test_bulk_action_previews_counts_by_state(source: DeadLetterSource, ops_on_call: Person) -> None:
     first_letter, second_letter, third_letter, *_ = [letters.create_letter(source) for _ in range(5)]
-    actions.park(source, [first_letter.pk], reason="Broken", by=ops_on_call)
+    letters.park(first_letter, by=ops_on_call)
     actions.archive(source, [second_letter.pk, third_letter.pk], reason="Old", by=ops_on_call)
     planned = preview(source, "archive", ops_on_call)
     assert (planned.states, planned.others, planned.count) == ({State.OPEN: 2, State.PARKED: 1}, 2, 3)
@@ -178,11 +178,8 @@ def test_bulk_action_stops_at_a_refused_batch_and_reports_progress(
 
     def archive_and_interfere(source: DeadLetterSource, keys: list[int], **kwargs: Any) -> int:
         count = archive(source, keys, **kwargs)
-        actions.park(
-            source, filter_letters(source, state="open").values_list("pk", flat=True), reason="Mine", by=ops_on_call
-        )
         archive(
-            source, filter_letters(source, state="parked").values_list("pk", flat=True), reason="Mine", by=ops_on_call
+            source, filter_letters(source, state="open").values_list("pk", flat=True), reason="Mine", by=ops_on_call
         )
         return count
 

@@ -82,7 +82,7 @@ def test_letter_that_keeps_failing_is_counted_and_kept_until_a_person_decides(
         for job in RedriveJob.objects.under_way():
             jobs.cancel(job, reason="Still broken", by=ops_on_call)
     actions.reopen(source, [letter.pk], reason="Mine", by=ops_on_call)
-    actions.park(source, [letter.pk], reason="Not worth it", by=ops_on_call)
+    factories.park(letter, by=ops_on_call)
     assert count_waiting(source, ops_on_call) == [0, 0, 0, 0]
     assert collecting.prune(at=get_future_time(days=31)) == 2
 
