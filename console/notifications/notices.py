@@ -22,7 +22,7 @@ from registry.models import Notice, paginate
 from registry.services import locks
 from registry.services.accounts import preferences
 from registry.services.notifications import notices as notice_service
-from registry.services.notifications import upgrade_notices
+from registry.services.operations import upgrade_notices
 
 
 class ReadNoticesForm(ActionForm):

@@ -9,7 +9,7 @@ from model_bakery import baker
 
 from registry.models import Broker, DeadLetterSource, Notice, OutboxMessage, Review, Revision, to_version
 from registry.services.authoring import house_rules, verdicts
-from registry.services.notifications import upgrade_notices
+from registry.services.operations import upgrade_notices
 from tests import database, landscape
 from tests.alerting import versions
 from tests.console.browsing import sign_in, text

@@ -7,7 +7,7 @@ from django.db import connection
 from django.db.migrations.executor import MigrationExecutor
 
 from registry.services import search_entries, system_index
-from registry.services.notifications import upgrade_notices
+from registry.services.operations import upgrade_notices
 
 
 class Command(migrate.Command):

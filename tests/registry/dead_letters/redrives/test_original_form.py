@@ -76,7 +76,8 @@ def test_the_upgrade_lists_the_mapped_fields_that_a_source_removed(mapped_source
 
     assert list_sent_names(stream) == ["order"]
     assert "Headers to remove: " not in page
-    assert contents.preview(DeadLetterSource.objects.get(), 0).unmatched == []
+    preview = contents.preview(DeadLetterSource.objects.get(), 0)
+    assert preview and preview.unmatched == []
 
 
 def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, start_redrive, cora):
