@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from server.places import PROJECT
+
 FILE = Path(__file__).with_suffix(".json")
 LONG_S = 0.1
 """Tests that take at least this long are listed in the file."""
@@ -24,10 +26,6 @@ def pytest_addoption(parser):
 def function(nodeid):
     """Return the ID of a test without its parameters, which share one entry."""
     return nodeid.partition("[")[0]
-
-
-def file_of(name):
-    return name.partition("::")[0]
 
 
 def estimate_seconds(test):
@@ -54,9 +52,19 @@ def pytest_sessionfinish(session):
     for nodeid, phases in recorded.items():
         cases[function(nodeid)].append(sum(phases))
     means = {name: round(sum(each) / len(each), 2) for name, each in cases.items()}
-    # Keep the known durations of files that were not run.
-    files = {file_of(name) for name in means}
-    known = json.loads(FILE.read_text(encoding="utf-8"))
-    kept = {name: each for name, each in known.items() if file_of(name) not in files and Path(file_of(name)).exists()}
-    long = kept | {name: seconds for name, seconds in means.items() if seconds >= LONG_S}
-    FILE.write_text(json.dumps(dict(sorted(long.items())), indent=1) + "\n", encoding="utf-8")
+    durations = merge_durations(json.loads(FILE.read_text(encoding="utf-8")), means)
+    FILE.write_text(json.dumps(durations, indent=1) + "\n", encoding="utf-8")
+
+
+def merge_durations(known, measured):
+    """Keep the durations of tests that didn't run, such as those of the same file in another lane."""
+    durations = {}
+    for name, seconds in sorted((known | measured).items()):
+        if seconds >= LONG_S and exists(name):
+            durations[name] = seconds
+    return durations
+
+
+def exists(name):
+    file = PROJECT / name.partition("::")[0]
+    return file.exists() and f"def {name.rpartition('::')[2]}(" in file.read_text(encoding="utf-8")
