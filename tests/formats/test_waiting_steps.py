@@ -33,4 +33,5 @@ def test_only_a_promotion_from_before_release_plans_expires(
     runs.continue_all()
 
     assert run.steps.get().refusal == refusal
-    assert releases.get_in_force(approved, production).revision.version == version
+    release = releases.get_in_force(approved, production)
+    assert release and release.revision.version == version

@@ -24,7 +24,7 @@ def list_announced_words(changelog):
 
 def list_unannounced(released_names, current_names, announced_words):
     """The first word that is gone has to be announced. So the name of a removed class covers its methods."""
-    beginnings = set()
+    beginnings: set[tuple[str, ...]] = set()
     for name in current_names:
         words = tuple(WORD.findall(name))
         beginnings.update(words[:length] for length in range(1, len(words) + 1))

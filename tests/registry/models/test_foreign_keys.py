@@ -31,7 +31,7 @@ def test_every_relation_has_a_constraint(db):
     constraints = {(table, column, parent) for table, column, parent, _ in select(FOREIGN_KEYS)}
     for model in apps.get_app_config("registry").get_models():
         for field in model._meta.concrete_fields:
-            if field.is_relation and model._meta.managed:
+            if field.related_model and model._meta.managed:
                 assert (model._meta.db_table, field.column, field.related_model._meta.db_table) in constraints
 
 
