@@ -59,7 +59,7 @@ _LOCK_INSTANCES = """
             THEN stored.seen_at ELSE EXCLUDED.seen_at END
     RETURNING system_id, environment_id, name, id
 """
-# A report stands in for the totals of its process if these are empty, or were stored by the previous release.
+# A report stands in for the totals of its process if these are empty, or were stored by an earlier release.
 _READ_PREVIOUS = """
     WITH process (instance_id, started_at) AS (SELECT * FROM unnest(%(ids)s::bigint[], %(starts)s::timestamptz[]))
     SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text, messages::text,

@@ -11,7 +11,7 @@ class ProcessTotal(models.Model):
     """The totals that one process last reported about one integration, as in `InstanceReport`."""
 
     instance_id = models.BigIntegerField()
-    """No foreign key, because the previous release deletes instances without knowing this table."""
+    """No foreign key: these rows are pruned by their own age, and not with their instance."""
     started_at = models.DateTimeField()
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
     reported_at = models.DateTimeField()

@@ -75,7 +75,7 @@ def _build_event(
 ) -> Event:
     request_origin = origin.current.get()
     if by and request_origin.token_prefix:
-        # In the data, the hash covers it, and every released verifier still computes the same.
+        # In the data, the hash covers it.
         data = {**(data or {}), WITH_TOKEN: request_origin.token_prefix}
     return Event(
         chain=integration.slug if integration else REGISTRY,
