@@ -13,6 +13,7 @@ PATHS = {
     "connect": "/integrations/{}/live/connect/",
     "connections": "/connections/",
     "integration-alerts": "/integrations/{}/alerts/",
+    "manual-page": "/manual/{}/",
     "source-new": "/integrations/{}/dead-letters/new/",
     "synthetic-check": "/integrations/{}/monitoring/checks/{}/{}/",
     "confirm": "/integrations/{}/confirm/",
@@ -39,7 +40,6 @@ PATHS = {
     "system": "/systems/{}/",
     "take-up": "/integrations/{}/put-aside/{}/",
     "team": "/teams/{}/",
-    "upgrading": "/manual/upgrading/",
     "webhook": "/webhooks/{}/",
 }
 

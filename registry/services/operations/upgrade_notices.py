@@ -40,7 +40,7 @@ def announce_removed_switches() -> None:
     note.delete()
     if paragraphs := list(_describe_changes(note.payload)):
         administrators = Person.objects.filter(filter_by_permission("manage_catalog"), is_machine=False)
-        notify(administrators, KIND, TITLE, "\n\n".join(paragraphs), build_path("upgrading"))
+        notify(administrators, KIND, TITLE, "\n\n".join(paragraphs), build_path("manual-page", "upgrading"))
 
 
 def _describe_changes(switches: dict[str, Any]) -> Iterator[str]:

@@ -1967,7 +1967,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-for-nobody",
                 "monitoring.alert_routes",
-                "Nobody gets “Dead letters above 50 for 15 minutes” and “Synthetic check failed”.",
+                "Nobody gets “orders_dlq_depth above 50 for 15 minutes” and “Synthetic check failed”.",
                 "Add a route, or tick them on a route.",
             )
         ],

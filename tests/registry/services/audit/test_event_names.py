@@ -26,6 +26,7 @@ WITHOUT_EVENTS = {
     "proposing.py",
     "queue_counts.py",
     "recipients.py",
+    "upgrade_notices.py",
 }
 """Modules that only refer to the events of others, or that name kinds of notices or fields."""
 SUFFIXES = {"com", "json", "jsonl", "py", "yaml"}
@@ -35,7 +36,7 @@ DYNAMIC_KINDS = {
     "removal.py": {f"{noun}.deleted" for noun in ("team", "system", "environment")},
 }
 """Modules that build the kind of an event at run time, and the possible results."""
-EARLIER_KINDS = {"revision.defaults_kept"}
+EARLIER_KINDS = {"organisation.compatibility_changed", "revision.defaults_kept"}
 """Only earlier releases wrote these, but the log still shows them."""
 
 
