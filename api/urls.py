@@ -10,10 +10,10 @@ from api.authoring import (
     findings,
     followed_sources,
     imports,
-    landscape_imports,
     plans,
     records,
     schemas,
+    sheets,
     signatures,
 )
 from api.catalog import topics
@@ -163,7 +163,7 @@ urlpatterns = [
     path("api/v1/findings", findings.LandscapeFindings.as_view(), name="api-landscape-findings"),
     path("api/v1/search", search.Search.as_view(), name="api-search"),
     path("api/v1/import", imports.Import.as_view(), name="api-import"),
-    path("api/v1/import/landscape", landscape_imports.LandscapeImport.as_view(), name="api-landscape-import"),
+    path("api/v1/import/landscape", sheets.LandscapeImport.as_view(), name="api-landscape-import"),
     path("api/v1/plan", plans.Plan.as_view(), name="api-plan"),
     path("api/v1/apply", plans.Apply.as_view(), name="api-apply"),
     path("api/v1/change-sets", change_sets.ChangeSetList.as_view(), name="api-change-sets"),

@@ -11,7 +11,7 @@ from http import HTTPStatus
 from django.http import HttpResponseBase, QueryDict
 
 from console.authoring import labels, yaml_editor
-from console.authoring.importing import imports, landscape_imports, many_documents
+from console.authoring.importing import imports, many_documents, sheets
 from console.dead_letters import (
     brokers,
     conventions,
@@ -69,9 +69,9 @@ IMPORT_DOCUMENTS = Buttons(
     many_documents.preview, {"create": many_documents.create, "descriptions": many_documents.import_descriptions}
 )
 IMPORT_INTO_DRAFT = Buttons(imports.into_draft, {"create": imports.save_into_draft})
-LANDSCAPE_PREVIEW = Buttons(
-    landscape_imports.preview,
-    {"refresh": landscape_imports.preview, "take_all": landscape_imports.preview, ANY_OTHER: landscape_imports.confirm},
+SHEET_PREVIEW = Buttons(
+    sheets.preview,
+    {"refresh": sheets.preview, "take_all": sheets.preview, ANY_OTHER: sheets.confirm},
 )
 LABELS = Buttons(
     labels.label,

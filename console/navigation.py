@@ -97,7 +97,7 @@ SETTINGS_PAGES = (
 )
 OTHER_PAGES = (
     Page("Open reviews", "open-reviews", words="in review approvals remind overdue"),
-    Page("Map", "landscape", words="landscape diagram"),
+    Page("Map", "map", words="landscape diagram"),
     Page("Topics", "topics", words="queues"),
     Page("Events", "events", words="cloudevents"),
     Page("Design conflicts", "problems", "?source=findings", words="findings problems warnings"),
@@ -150,7 +150,7 @@ CREATE_PAGES = (
     Page("New integration", "integration-new", words="create add import", is_open_to=permissions.may_edit),
     Page(
         "Import a spreadsheet",
-        "landscape-import",
+        "sheet-import",
         words="csv excel backstage landscape",
         is_open_to=permissions.may_import_landscape,
     ),

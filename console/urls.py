@@ -39,13 +39,13 @@ from console.authoring import (
     presence,
     rules,
 )
-from console.authoring.importing import imports, landscape_imports, run_page
+from console.authoring.importing import imports, run_page, sheets
 from console.catalog import (
     custom_fields,
     downtime,
     editing,
     environments,
-    landscape,
+    map_page,
     reorganising,
     systems,
     teams,
@@ -216,8 +216,8 @@ urlpatterns = [
     protected_path("account/tokens/<int:key>/revoke/", account.revoke, "token-revoke"),
     protected_path("integrations/", integrations.integrations, "integrations"),
     protected_path("integrations/new/", new_integration.new, "integration-new"),
-    protected_path("landscape/import/", landscape_imports.choose, "landscape-import"),
-    protected_path("landscape/import/<uuid:upload>/", buttons.LANDSCAPE_PREVIEW, "landscape-import-preview"),
+    protected_path("landscape/import/", sheets.choose, "sheet-import"),
+    protected_path("landscape/import/<uuid:upload>/", buttons.SHEET_PREVIEW, "sheet-import-preview"),
     protected_path("imports/<uuid:upload>/", buttons.IMPORT_NEW, "import-new"),
     protected_path("imports/<uuid:upload>/documents/", buttons.IMPORT_DOCUMENTS, "import-documents"),
     protected_path("imports/<uuid:upload>/progress/", run_page.progress, "import-run"),
@@ -424,8 +424,8 @@ urlpatterns = [
     protected_path("brokers/new/", brokers.edit, "broker-new"),
     protected_path("brokers/<int:key>/", buttons.BROKER, "broker-edit"),
     protected_path("demo/", demo.panel, "demo"),
-    protected_path("landscape/", landscape.landscape, "landscape"),
-    protected_path("landscape/mermaid/", landscape.mermaid, "landscape-mermaid"),
+    protected_path("landscape/", map_page.show_map, "map"),
+    protected_path("landscape/mermaid/", map_page.mermaid, "map-mermaid"),
     protected_path("systems/", systems.systems, "systems"),
     protected_path("systems/new/", editing.edit_system, "system-new"),
     protected_path("systems/<plain:slug>/", systems.system, "system"),

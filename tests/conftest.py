@@ -14,7 +14,7 @@ from pytest_django import DjangoDbBlocker
 
 from registry.models import Integration, Membership, Person, Review, Revision
 from registry.services.background import heartbeats
-from tests import database, landscape, states
+from tests import database, sample_data, states
 from tests.background import empty_cache as empty_cache
 from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers import servers
@@ -73,7 +73,7 @@ def _worker_and_beat_may_still_be_starting() -> None:
 @pytest.fixture
 def design_document() -> dict[str, Any]:
     """The document of the draft. A module that needs another one overrides this fixture."""
-    return landscape.build_document()
+    return sample_data.build_document()
 
 
 @pytest.fixture
@@ -136,31 +136,31 @@ def zoe(restored_fixtures: states.Fixtures) -> Person:
 @states.shared_fixture
 def ops() -> Person:
     """An engineer who will be on call, but has no special rights yet."""
-    return landscape.create_person("ops", "Otto Ops")
+    return sample_data.create_person("ops", "Otto Ops")
 
 
 @states.shared_fixture
 def oncall() -> Person:
     """An on-call engineer, who may override settings, redrive messages and reveal masked values."""
-    return landscape.create_person("otto", "Otto Oncall", group="on-call")
+    return sample_data.create_person("otto", "Otto Oncall", group="on-call")
 
 
 @pytest.fixture
 def mallory(restored_fixtures: states.Fixtures) -> Person:
     """A user without any rights except to sign in."""
-    return landscape.create_person("mallory", "Mallory Moss")
+    return sample_data.create_person("mallory", "Mallory Moss")
 
 
 @pytest.fixture
-def mia(catalog: landscape.Catalog) -> Person:
+def mia(catalog: sample_data.Catalog) -> Person:
     """A member of the consumer team who isn't a lead."""
-    person = landscape.create_person("mia", "Mia Marsh")
+    person = sample_data.create_person("mia", "Mia Marsh")
     Membership.objects.create(team=catalog.teams["checkout"], person=person)
     return person
 
 
 @pytest.fixture
-def ann_in_team(catalog: landscape.Catalog, ann: Person) -> None:
+def ann_in_team(catalog: sample_data.Catalog, ann: Person) -> None:
     """Adds ann to the consumer team, whose members read its dead letters."""
     Membership.objects.create(team=catalog.teams["checkout"], person=ann)
 
@@ -174,14 +174,14 @@ def ada(restored_fixtures: states.Fixtures) -> Person:
 @pytest.fixture
 def catalog(
     restored_fixtures: states.Fixtures, ada: Person, cora: Person, paul: Person, ivy: Person
-) -> landscape.Catalog:
+) -> sample_data.Catalog:
     """Teams with their leads, two systems and three environments."""
-    return restored_fixtures.get("catalog") or landscape.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
+    return restored_fixtures.get("catalog") or sample_data.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
 
 
 @pytest.fixture
 def integration(
-    restored_fixtures: states.Fixtures, catalog: landscape.Catalog, ann: Person, design_document: dict[str, Any]
+    restored_fixtures: states.Fixtures, catalog: sample_data.Catalog, ann: Person, design_document: dict[str, Any]
 ) -> Integration:
     """The integration "Orders to payments" with a complete draft 0.1 by ann."""
     return restored_fixtures.get("integration") or states.create_integration(design_document, by=ann)
@@ -200,7 +200,7 @@ def review(restored_fixtures: states.Fixtures, draft: Revision, ann: Person) -> 
 
 
 @pytest.fixture
-def sign(ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person) -> landscape.Signs:
+def sign(ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person) -> sample_data.Signs:
     """`sign(review, "author", …)` signs for these roles, each with the user who has it. Without roles, it signs for all
     five.
     """
@@ -208,7 +208,7 @@ def sign(ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person) -> l
 
 
 @pytest.fixture
-def approved(restored_fixtures: states.Fixtures, review: Review, sign: landscape.Signs) -> Integration:
+def approved(restored_fixtures: states.Fixtures, review: Review, sign: sample_data.Signs) -> Integration:
     """The active integration "Orders to payments", with 1.0 in force and released in every environment."""
     return restored_fixtures.get("approved") or states.approve(review, sign)
 

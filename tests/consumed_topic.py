@@ -1,6 +1,6 @@
 """A record in which the order service reads a topic in strict order."""
 
-from tests.landscape import build_document
+from tests.sample_data import build_document
 
 TOPIC, GROUP = "payments.events", "order-workers"
 RETRY = {

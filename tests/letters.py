@@ -29,7 +29,7 @@ from registry.models import (
 )
 from registry.services.authoring import integrations
 from registry.support import sealing
-from tests import landscape
+from tests import sample_data
 
 _numbers = itertools.count(1)
 
@@ -58,7 +58,7 @@ SECTIONS: dict[str, Any] = {
 
 def build_document(**sections: Any) -> dict[str, Any]:
     """Return the usual document with a topic that has a dead-letter topic."""
-    return landscape.build_document(**SECTIONS | sections)
+    return sample_data.build_document(**SECTIONS | sections)
 
 
 def create_integration(*, by: Person) -> Integration:

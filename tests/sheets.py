@@ -1,7 +1,7 @@
 """Reads, plans and imports sheets without a page or the API."""
 
 from registry.document.sheet_editor import SheetEditor, load_editor
-from registry.formats.importers import landscape
+from registry.formats.importers import sheets
 from registry.services.importing import sheet_imports
 
 SOURCE_CALLS = {"caller": "source"}
@@ -9,7 +9,7 @@ SOURCE_CALLS = {"caller": "source"}
 
 def read_sheet(content, name="list.csv", *, systems=(), custom_fields=(), answers=()):
     content = content.encode() if isinstance(content, str) else content
-    return landscape.read(content, name, dict(systems), {}, dict(custom_fields), dict(answers), SheetEditor({}))
+    return sheets.read(content, name, dict(systems), {}, dict(custom_fields), dict(answers), SheetEditor({}))
 
 
 def plan_sheet(content, person, answers=(), *, name="a.csv"):

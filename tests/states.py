@@ -20,7 +20,7 @@ from redis import Redis
 from registry.models import Integration, Person, Review, Revision
 from registry.services.authoring import integrations
 from registry.services.review import submitting
-from tests import database, landscape
+from tests import database, sample_data
 
 Fixtures = dict[str, Any]
 """The values of a state's fixtures, by fixture name."""
@@ -38,7 +38,7 @@ SEATS = {"author": "ann", "consumer_lead": "cora", "provider_lead": "paul", "pla
 
 def create_person(username: str) -> Person:
     name, group = PEOPLE[username]
-    return landscape.create_person(username, name, group=group)
+    return sample_data.create_person(username, name, group=group)
 
 
 def create_integration(document: dict[str, Any], *, by: Person) -> Integration:
@@ -49,17 +49,17 @@ def submit(draft: Revision, *, by: Person) -> Review:
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="First version")
 
 
-def build_signer(people: Fixtures) -> landscape.Signs:
-    return landscape.make_signer({role: people[username] for role, username in SEATS.items()})
+def build_signer(people: Fixtures) -> sample_data.Signs:
+    return sample_data.make_signer({role: people[username] for role, username in SEATS.items()})
 
 
-def approve(review: Review, sign: landscape.Signs) -> Integration:
+def approve(review: Review, sign: sample_data.Signs) -> Integration:
     sign(review)
     return Integration.objects.select_related("current", "in_force").get(pk=review.integration_id)
 
 
 STEPS: dict[str, Callable[[Fixtures], Any]] = {
-    "catalog": lambda fixtures: landscape.create_catalog(
+    "catalog": lambda fixtures: sample_data.create_catalog(
         by=fixtures["ada"], cora=fixtures["cora"], paul=fixtures["paul"], ivy=fixtures["ivy"]
     ),
     "integration": lambda fixtures: create_integration(fixtures["design_document"], by=fixtures["ann"]),

@@ -10,7 +10,7 @@ from django.db import connection
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.audit import integrity
-from tests import database, landscape, letters, states
+from tests import database, letters, sample_data, states
 
 pytestmark = pytest.mark.slow
 
@@ -50,7 +50,7 @@ def letter(source: DeadLetterSource) -> DeadLetter:
     ("farthest", "extensions"), [*((step, []) for step in states.STEPS), ("approved", [letter, source])]
 )
 def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, extensions: list[states.Extension]) -> None:
-    document = landscape.build_document()
+    document = sample_data.build_document()
     built = states.extend(states.build(farthest, document), extensions)
     expected = dump_tables()
     database.empty()
@@ -68,7 +68,7 @@ def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, exte
 def test_a_state_is_only_built_again_for_another_batch(db: None) -> None:
     keys = []
     for batch in ("first", "first", "second"):
-        keys.append(states.restore("catalog", landscape.build_document(), batch=batch)["ada"].pk)
+        keys.append(states.restore("catalog", sample_data.build_document(), batch=batch)["ada"].pk)
         database.empty()
     assert keys[0] == keys[1] != keys[2]
 

@@ -98,9 +98,9 @@ def list_visits() -> list[Visit]:
         Visit("findings across integrations", _lazy_url("problems", source="findings")),
         Visit("verification of a hash", _build_verification_url),
         Visit("notices", _lazy_url("home", show="earlier")),
-        Visit("landscape", _lazy_url("landscape")),
-        Visit("landscape, a lead's", _lazy_url("landscape"), user="cora"),
-        Visit("landscape around one system", _lazy_url("landscape", system=records.make_system_slug(5))),
+        Visit("map", _lazy_url("map")),
+        Visit("map, a lead's", _lazy_url("map"), user="cora"),
+        Visit("map around one system", _lazy_url("map", system=records.make_system_slug(5))),
     ]
 
 

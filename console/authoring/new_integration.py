@@ -12,7 +12,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import first_answers, imports, landscape_imports, many_documents
+from console.authoring.importing import first_answers, imports, many_documents, sheets
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors
@@ -114,7 +114,7 @@ def new(request: PageRequest) -> HttpResponse:
     form = NewIntegrationForm(request.POST)
     form.full_clean()
     try:
-        if sheet_preview := landscape_imports.receive(request, form.cleaned_data):
+        if sheet_preview := sheets.receive(request, form.cleaned_data):
             return sheet_preview
         if table := many_documents.receive(request, form.cleaned_data):
             return table

@@ -1,1 +1,1 @@
-"""Pages for systems, teams, environments, topics and events, and the landscape map."""
+"""Pages for systems, teams, environments, topics and events, and the map."""

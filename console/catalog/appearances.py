@@ -15,10 +15,10 @@ from registry.models import (
     LivePeriod,
     Release,
     System,
-    landscape,
+    map_rows,
     mentions,
 )
-from registry.models.landscape import MapFilters
+from registry.models.map_rows import MapFilters
 from registry.models.monitoring import measurements
 from registry.models.sql import ExistsForRow, Sql
 from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
@@ -76,6 +76,6 @@ def describe_doubts(system_slug: str, filters: MapFilters) -> dict[str, Any]:
         "stopped": cache(lambda: shorten(stopped.order_by("name"), mentions.MAX_LISTED, "sagas and topics")),
         "unmatched_names": cache(lambda: mentions.list_unmatched_names(filters, with_groups=False)),
         "mentions": mentions.list_mentions(system, filters) if system else [],
-        "sideless": landscape.list_sideless_integrations(system_slug, filters),
+        "sideless": map_rows.list_sideless_integrations(system_slug, filters),
         "undirected_files": shorten(integrations.order_by("name"), mentions.MAX_LISTED, "files without a writer"),
     }

@@ -19,9 +19,9 @@ from registry.design.record.contracts import Contract
 from registry.design.record.overview import Overview
 from registry.design.record.pointers import format_key_step
 from registry.design.record.sla import ServiceLevels
-from registry.formats.exporters.landscape import Agreement, build_graph, find_blast_radius
-from registry.formats.exporters.landscape.graph import LEVELS, get_topic_key
-from registry.models import Environment, Revision, System, contacts, landscape, mentions
+from registry.formats.exporters.maps import Agreement, build_graph, find_blast_radius
+from registry.formats.exporters.maps.graph import LEVELS, get_topic_key
+from registry.models import Environment, Revision, System, contacts, map_rows, mentions
 from registry.models.authoring.stages import is_unsigned_version
 from registry.models.live_periods import select_environment_names
 from registry.models.sql import Sql
@@ -103,15 +103,15 @@ def _build_row(hit: Hit, is_complete: bool) -> dict[str, Any]:
     return row | {"is_list_complete": is_complete} | newer_columns
 
 
-def _parse_filters(request: PageRequest) -> landscape.MapFilters:
+def _parse_filters(request: PageRequest) -> map_rows.MapFilters:
     if slug := clean_param(request.GET.get("environment", "")):
-        return landscape.MapFilters(environment=get_object_or_404(Environment, slug=slug).slug)
-    return landscape.MapFilters(only_production=True)
+        return map_rows.MapFilters(environment=get_object_or_404(Environment, slug=slug).slug)
+    return map_rows.MapFilters(only_production=True)
 
 
-def list_hits(slug: str, filters: landscape.MapFilters) -> tuple[list[Hit], bool]:
+def list_hits(slug: str, filters: map_rows.MapFilters) -> tuple[list[Hit], bool]:
     """Return the direct hits and then the others, each the most critical first, and whether these are all."""
-    agreements, is_complete = landscape.list_agreements_near(slug, filters)
+    agreements, is_complete = map_rows.list_agreements_near(slug, filters)
     dependencies = _list_dependencies(slug, agreements)
     revision_ids = {dependency.agreement.revision_id for dependency in dependencies}
     revisions = Revision.objects.filter(pk__in=revision_ids).order_by()
@@ -159,9 +159,9 @@ def list_hits(slug: str, filters: landscape.MapFilters) -> tuple[list[Hit], bool
     return sorted(dict.fromkeys(hits), key=_rank), is_complete
 
 
-def _list_planned(slug: str, filters: landscape.MapFilters, direct: list[Hit]) -> list[tuple[str, Revision]]:
+def _list_planned(slug: str, filters: map_rows.MapFilters, direct: list[Hit]) -> list[tuple[str, Revision]]:
     """Return the name of each planned user with its version. The next version of a live use is no new user."""
-    dependents = landscape.list_planned_dependents(slug, filters)
+    dependents = map_rows.list_planned_dependents(slug, filters)
     versions = Revision.objects.select_related("integration").defer("document", "integration__search_text")
     versions = versions.annotate(live_in=select_environment_names("pk"), is_unsigned=is_unsigned_version("pk"))
     revisions = versions.in_bulk([key for _, key in dependents])

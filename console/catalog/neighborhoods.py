@@ -13,9 +13,9 @@ from console.catalog.dependencies import Dependency, list_dependencies
 from console.catalog.integration_rows import Row, build_rows
 from console.catalog.states import NOT_MEASURED, State, States, list_failing_callers
 from registry.design.record.base import is_slug
-from registry.formats.exporters.landscape import Agreement, System
-from registry.models import IndexedParty, IndexedSystem, IndexedTopic, landscape
-from registry.models.landscape import MapFilters
+from registry.formats.exporters.maps import Agreement, System
+from registry.models import IndexedParty, IndexedSystem, IndexedTopic, map_rows
+from registry.models.map_rows import MapFilters
 from registry.support import shortening
 
 MAX_VERSIONS = 100
@@ -80,7 +80,7 @@ class Neighborhood:
                 if not provides:
                     self.consumed.append(dependency)
         self.systems = {slug: System(slug, slug) for slug in slugs}
-        self.systems |= {system.slug: system for system in landscape.list_catalog_systems(slugs)}
+        self.systems |= {system.slug: system for system in map_rows.list_catalog_systems(slugs)}
         self.is_complete = "integrations" not in shortening.get_omissions().nouns
 
     @cached_property
@@ -176,8 +176,8 @@ def _list_agreements(revisions: QuerySet[Any, Any], filters: MapFilters) -> list
     """If there are too many, those that fail are never the ones left out."""
     versions = filters.select_versions().filter(pk__in=revisions)
     order = ("-is_live", "-is_unsigned", "integration__name", "pk")
-    agreements = landscape.list_first_agreements(versions.order_by(*order), MAX_VERSIONS)
+    agreements = map_rows.list_first_agreements(versions.order_by(*order), MAX_VERSIONS)
     if len(agreements) >= MAX_VERSIONS and (failing := list_failing_callers(filters.environment)):
         versions = versions.alias(is_failing=Q(integration__in=[caller.integration.pk for caller in failing]))
-        return landscape.list_first_agreements(versions.order_by("-is_failing", *order), MAX_VERSIONS)
+        return map_rows.list_first_agreements(versions.order_by("-is_failing", *order), MAX_VERSIONS)
     return agreements

@@ -14,7 +14,7 @@ from console.lists import list_pages
 from console.lists.listings import SYSTEMS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.formats.exporters.landscape import Agreement
+from registry.formats.exporters.maps import Agreement
 from registry.models import (
     IndexedParty,
     IndexedSystem,
@@ -27,7 +27,7 @@ from registry.models import (
     paginate,
     paginate_values,
 )
-from registry.models.landscape import MapFilters
+from registry.models.map_rows import MapFilters
 from registry.services.reorganising import handovers
 from registry.support.shortening import shorten
 

@@ -25,7 +25,7 @@ from registry.models import (
     Team,
     paginate,
 )
-from registry.models.landscape import MapFilters
+from registry.models.map_rows import MapFilters
 from registry.support.shortening import shorten
 
 MAX_PROBLEMS = 5

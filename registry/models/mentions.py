@@ -13,7 +13,7 @@ from registry.support.shortening import shorten
 from .authoring.free_text import FREE_TEXT
 from .authoring.index import IndexedSystem
 from .catalog import System
-from .landscape import MapFilters
+from .map_rows import MapFilters
 
 MAX_LISTED = 20
 MAX_WORDS = 6

@@ -34,7 +34,7 @@ from registry.models import (
 from registry.services.authoring import descriptions, putting_aside, revisions, uploads
 from registry.services.live import overrides
 from registry.support.sdk_packages import list_packages
-from tests import database, landscape, letters, states
+from tests import database, letters, sample_data, states
 
 KINDS = {
     "member": (),
@@ -115,8 +115,8 @@ def set_up(kind):
     """Return a user of this kind, and the own and the foreign side."""
     own_side, foreign = load_sides()
     states.forget_caches()
-    person = landscape.create_person("kim", "Kim Kerr")
-    person.groups.set(map(landscape.get_group, KINDS.get(kind, ())))
+    person = sample_data.create_person("kim", "Kim Kerr")
+    person.groups.set(map(sample_data.get_group, KINDS.get(kind, ())))
     person.is_external = kind == "external"
     person.save()
     if kind in IN_TEAM:

@@ -12,7 +12,7 @@ from django.urls import resolve
 from registry.models import Event, Person
 from registry.services.accounts import tokens
 from server.access import PERSONAL_ROUTES
-from tests import landscape
+from tests import sample_data
 from tests.access import company
 from tests.console.browsing import list_buttons, sign_in
 
@@ -129,7 +129,7 @@ def test_an_external_user_with_every_role_writes_nothing_foreign():
 
 def test_an_auditor_changes_nothing_even_with_other_roles():
     person, own_side, _ = company.set_up("operator")
-    person.groups.add(*map(landscape.get_group, ("auditors", "lead-architects")))
+    person.groups.add(*map(sample_data.get_group, ("auditors", "lead-architects")))
     client = sign_in(person)
     urls = [own_side.url(route) for route in MATRIX if not route[1:].startswith(PERSONAL_ROUTES)]
     assert [url for url in urls if client.post(url).status_code != 403] == []

@@ -13,7 +13,7 @@ from registry.design.record.findings import Finding, RelatedPlace, Severity
 from registry.models import Integration, Membership, Notice, Person, Revision
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT, OpenBlock, PlainForm
 
@@ -21,7 +21,7 @@ from tests.console.document.blocks import DESIGN, SCRIPT, OpenBlock, PlainForm
 @pytest.fixture
 def erik(catalog, integration):
     """An external architect in the consumer team."""
-    person = landscape.create_person("erik", "Erik Extern", group="architects")
+    person = sample_data.create_person("erik", "Erik Extern", group="architects")
     person.is_external = True
     person.save()
     Membership.objects.create(person=person, team=catalog.teams["checkout"])
@@ -85,7 +85,7 @@ def test_a_transaction_sees_all_rows_from_its_first_lock_to_its_end(erik, foreig
 
 
 def test_an_auditor_from_another_company_sees_everything(erik, foreign):
-    erik.groups.add(landscape.get_group("auditors"))
+    erik.groups.add(sample_data.get_group("auditors"))
     with request_of(erik):
         assert "payroll" in list_slugs()
 

@@ -8,7 +8,7 @@ from django.forms import model_to_dict
 from registry.models import ApprovalRule, Membership, Person, System, Team, Webhook
 from registry.services.notifications import webhooks
 from registry.services.review import approvals
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 
 REMOVALS = {
@@ -51,7 +51,7 @@ def load_access():
 def urls(ada, cora, catalog):
     Person.objects.filter(pk__in=[ada.pk, cora.pk]).update(is_superuser=True, is_staff=True)
     Team.objects.filter(slug="checkout").update(is_security=True)
-    cora.groups.add(landscape.get_group("approvers"))
+    cora.groups.add(sample_data.get_group("approvers"))
     cora.user_permissions.add(Permission.objects.get(codename="override_settings"))
     webhook, _ = webhooks.save(name="Chat", url="https://hooks.example.com/", kinds=["review.signed"], by=ada)
     rule = approvals.save_rule(name="Short", weight=500, minimums={"author": 1, "approver": 1}, by=ada)

@@ -9,7 +9,7 @@ from registry.services.accounts import access
 from registry.services.authoring import integrations, labels, revisions
 from registry.services.review import proposals, threads
 from registry.support.errors import NotAllowed
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
@@ -17,7 +17,7 @@ from tests.queries import QueryLimit
 @pytest.fixture
 def ben(approved):
     """An architect without a team."""
-    return landscape.create_person("ben", "Ben Brown", group="architects")
+    return sample_data.create_person("ben", "Ben Brown", group="architects")
 
 
 @pytest.fixture
@@ -113,7 +113,7 @@ def test_a_disabled_account_reads_no_message_that_it_had_opened(letter, oncall):
 
 
 def test_a_team_that_only_a_draft_names_reads_no_messages(approved, letter, ann, ivy):
-    consumer, provider = landscape.DOCUMENT["parties"]
+    consumer, provider = sample_data.DOCUMENT["parties"]
     draft = revisions.start_draft(approved, by=ann)
     save_section(draft, "parties", [consumer | {"team": "platform"}, provider], by=ann, if_match=draft.etag)
     assert not permissions.may_read_messages(ivy, letter.source_id)

@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.models import Event, Person, Token
 from registry.services.accounts import delegations, tokens
 from registry.support.errors import Conflict, NotAllowed
-from tests import landscape, states
+from tests import sample_data, states
 
 LIST, SETTINGS = "/api/v1/integrations", "/api/v1/settings/orders-to-payments"
 DAY = timedelta(days=1)
@@ -42,7 +42,7 @@ def test_only_read_only_tokens_are_refused_writes(ann, client, ticked, statuses)
 
 
 def test_the_token_of_an_auditor_only_reads(ann):
-    ann.groups.add(landscape.get_group("auditors"))
+    ann.groups.add(sample_data.get_group("auditors"))
     assert read_and_write(issue_personal_token(ann)[1]) == (200, 403)
 
 
@@ -105,7 +105,7 @@ def test_without_the_cache_nothing_is_limited(ann, settings, tmp_path):
 
 def test_an_auditor_changes_only_their_own_tokens_even_as_administrator(service, ada, client):
     token, own_token = service[0], issue_personal_token(ada)[0]
-    ada.groups.add(landscape.get_group("auditors"))
+    ada.groups.add(sample_data.get_group("auditors"))
     client.force_login(ada)
     for action in ("rotate", "revoke"):
         assert client.post(f"/account/tokens/{token.pk}/{action}/", {"hours": "24"}).status_code == 403
@@ -117,7 +117,7 @@ def test_an_auditor_changes_only_their_own_tokens_even_as_administrator(service,
 
 
 def test_an_auditor_does_not_delegate_even_as_lead(cora, paul):
-    cora.groups.add(landscape.get_group("auditors"))
+    cora.groups.add(sample_data.get_group("auditors"))
     with pytest.raises(NotAllowed):
         delegations.delegate(to=paul, starts_at=timezone.now(), ends_at=timezone.now() + DAY, reason="Away", by=cora)
 

@@ -17,7 +17,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import integrations
 from registry.services.live import instances
 from registry.services.live.instances import Counters, IntegrationReport
-from tests import landscape, states
+from tests import sample_data, states
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, select
 from tests.reporting import SLUG
@@ -29,7 +29,7 @@ PAGES = ("/problems/", f"/integrations/{SLUG}/", "/")
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(sla={"error_rate_percent": 1, "latency_p99_ms": 800})
+    return sample_data.build_document(sla={"error_rate_percent": 1, "latency_p99_ms": 800})
 
 
 @pytest.fixture
@@ -78,8 +78,8 @@ def test_the_outage_names_the_credentials_and_not_the_provider(report, oncall):
             assert untrue not in page
     assert read(browser.get("/problems/"), ".outage-contact") == ["Checkout"]
     assert is_level_missed(browser)
-    landscape_page = text(browser.get("/landscape/"))
-    assert "No credentials" in landscape_page and PROVIDER not in landscape_page
+    map_page = text(browser.get("/landscape/"))
+    assert "No credentials" in map_page and PROVIDER not in map_page
 
 
 def test_only_the_callers_team_hears_of_it_and_of_its_end(report, cora, paul):
@@ -105,7 +105,7 @@ def test_a_provider_that_returns_without_its_route_has_not_recovered(report, cor
 
 
 def test_it_is_not_merged_with_another_caller_of_the_provider(report, ann, sign, oncall, paul):
-    other = integrations.create(name="Refunds", slug="refunds", document=landscape.build_document(), by=ann)
+    other = integrations.create(name="Refunds", slug="refunds", document=sample_data.build_document(), by=ann)
     states.approve(states.submit(other.revisions.get(), by=ann), sign)
     report(calls=100, failures=100, credential_failures=100)
     report("refunds", calls=100, failures=100)

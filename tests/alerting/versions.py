@@ -6,7 +6,7 @@ from registry.models import Environment, Integration, Release
 from registry.services.authoring import revisions
 from registry.services.live import releases
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 
 SLUG = "orders-to-payments"
 BREAKER, ERRORS = "integration_circuit_open", "integration_error_rate"
@@ -30,7 +30,7 @@ class Design:
             if team:
                 metrics.append(metric | {"type": "gauge", "severity": "critical", "lasting": "PT0S"})
                 routes.append({"condition": words, "channel": "webhook", "target": f"https://example.com/{team}"})
-        document = landscape.build_document(monitoring={"metrics": metrics, "alert_routes": routes})
+        document = sample_data.build_document(monitoring={"metrics": metrics, "alert_routes": routes})
         document["contracts"][0]["name"] = self.contract
         document["contracts"][0]["policy"]["circuit_breaker"]["alert_after_seconds"] = 1
         return document | {"sla": {"latency_p99_ms": 800}}

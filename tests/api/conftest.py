@@ -11,7 +11,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.review import submitting
 from tests.api.checked import CheckedClient
-from tests.landscape import Catalog, build_document
+from tests.sample_data import Catalog, build_document
 from tests.states import shared_fixture
 
 ClientFactory = Callable[[Person], CheckedClient]

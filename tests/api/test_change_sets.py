@@ -7,7 +7,7 @@ import pytest
 from registry.models import Environment, Event, Integration, Notice, Review
 from registry.services.catalog import entries
 from registry.services.live import releases
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import submit
 
@@ -85,7 +85,7 @@ def test_plan_names_every_refusal_of_apply(catalog, client_for, ann, ada, zoe):
     for slug in "abcd":
         entries.save_system(slug=slug, name=slug, team=catalog.teams["checkout"], by=ada)
     for consumer, provider in ("ab", "bc", "cd"):
-        text = json.dumps(landscape.DOCUMENT).replace("order-service", consumer).replace("payment-service", provider)
+        text = json.dumps(sample_data.DOCUMENT).replace("order-service", consumer).replace("payment-service", provider)
         files[f"{consumer}-{provider}.json"] = text
     client = client_for(ann)
     event_count = Event.objects.count()

@@ -16,8 +16,8 @@ from api.guide.groups import load_groups
 from api.openapi import build_description
 from registry.design.record import SECTIONS, documents
 from tests.api.checked import assert_matches_schema
-from tests.landscape import build_document
 from tests.record_fields import build_full_document
+from tests.sample_data import build_document
 
 PUBLIC = ("/api/v1/keys",)
 PAGES = ("/api/docs/swagger/", "/api/redoc/")

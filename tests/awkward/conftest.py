@@ -7,7 +7,7 @@ import pytest
 from django.conf import settings
 
 from registry.models import Membership, Organisation, ReviewMode, Team
-from tests import landscape
+from tests import sample_data
 from tests.access import company
 from tests.awkward.texts import REPEATED, stretch
 from tests.awkward.visitor import Visitor
@@ -46,7 +46,7 @@ def demo(db, server_url):
     person, side, _ = company.set_up("operator")
     person.first_name, person.last_name = (stretch(sample, 150, 1) for sample in REPEATED[:2])
     person.save()
-    person.groups.add(*map(landscape.get_group, company.KINDS["external"]))
+    person.groups.add(*map(sample_data.get_group, company.KINDS["external"]))
     for team in Team.objects.all():
         Membership.objects.create(person=person, team=team, is_lead=True)
     Organisation.objects.update_or_create(defaults={"review_mode": ReviewMode.ALONE, "requires_completeness": False})

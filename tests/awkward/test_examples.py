@@ -11,7 +11,7 @@ from registry.document.pickers import Names
 from registry.formats import importers
 from registry.models import Integration, System
 from registry.services.authoring import integrations
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.console.browsing import form, markup, sign_in, text
 from tests.console.document.blocks import Window, load_root
 from tests.registry.formats.importers.corpus import read_sample
@@ -39,7 +39,7 @@ def test_systems_with_long_names_get_their_integration(catalog, ann, kind, consu
 
 
 def test_search_leads_to_the_retries_of_a_contract_with_the_longest_name(catalog, ann):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     name = document["contracts"][0]["name"] = "a" * 100
     integrations.create(name="Long", slug="long", document=document, by=ann)
     assert f"#contracts[{name}].policy.retry" in markup(sign_in(ann).get("/search/?q=max+retries"))

@@ -8,7 +8,7 @@ import yaml
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.change_sets.steps import submit_alone
 
 EXAMPLE = Path(__file__).parents[2] / "docs/examples/company/orders-to-payments.yaml"
@@ -50,7 +50,7 @@ def create(record_count: int):
     groups |= {"admin": "administrators", "arch": "lead-architects", "appr1": "approvers", "appr2": "approvers"}
     groups |= dict.fromkeys(("plat1", "plat2", "plat3"), "")
     people = {
-        name: landscape.create_person(name, f"{name.title()} User", group=group) for name, group in groups.items()
+        name: sample_data.create_person(name, f"{name.title()} User", group=group) for name, group in groups.items()
     }
     _create_catalog(people)
     author = people["arch"]
@@ -62,7 +62,7 @@ def create(record_count: int):
     for (consumer, provider), draft in drafts.items():
         seats = {"author": "arch", "platform": "plat1", "approver": "appr1"}
         seats |= {"consumer_lead": f"lead{consumer % 40:02}", "provider_lead": f"lead{provider % 40:02}"}
-        landscape.make_signer({role: people[name] for role, name in seats.items()})(submit_alone(draft, author))
+        sample_data.make_signer({role: people[name] for role, name in seats.items()})(submit_alone(draft, author))
     return people
 
 
@@ -77,4 +77,4 @@ def _create_catalog(people):
             entries.save_system(slug=f"s{system:02}", name=f"System {system:02}", team=team, by=by)
     environments = ["Staging", "Production"]
     organisation.set_up(name="Company", own_name=by.name, environments=environments, review_mode="five_roles", by=by)
-    by.groups.set([landscape.get_group("administrators")])
+    by.groups.set([sample_data.get_group("administrators")])

@@ -11,7 +11,7 @@ from registry.services import outbox
 from registry.services.authoring import integrations, revisions
 from registry.services.change_sets import runs, starting
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, markup, sign_in
 
 URL = "contracts[*].base_urls[production].url"
@@ -23,7 +23,7 @@ def submit_alone(draft, by, **options):
 
 
 def add_approved(slug, by, sign, document=None):
-    integration = integrations.create(name=slug, slug=slug, document=document or landscape.build_document(), by=by)
+    integration = integrations.create(name=slug, slug=slug, document=document or sample_data.build_document(), by=by)
     sign(submit_alone(integration.current, by))
     return Integration.objects.get(slug=slug)
 

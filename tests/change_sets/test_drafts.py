@@ -8,7 +8,7 @@ from registry.models import ChangeSet, HouseRule, Integration, Organisation, Rev
 from registry.services.authoring import attachments, revisions
 from registry.services.catalog import entries
 from registry.services.change_sets import previews, starting
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.chosen_drafts import add_draft, choose
 from tests.change_sets.sample_changes import move_url
@@ -50,7 +50,7 @@ def test_each_signer_confirms_once_and_no_first_version_is_ticked(ann, cora, pau
 @pytest.mark.parametrize("mode", ReviewMode.values)
 def test_a_set_asks_for_what_a_single_submission_asks_for(ann, mode):
     Organisation.objects.update_or_create(pk=1, defaults={"review_mode": mode})
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     single = steps.submit_alone(add_draft("single", ann), ann)
     add_draft("one", ann)
     choose(ann, "one")
@@ -61,7 +61,7 @@ def test_a_set_asks_for_what_a_single_submission_asks_for(ann, mode):
 
 
 def test_what_cannot_be_submitted_is_left_out_with_its_reason(approved, ann):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     del document["contracts"][0]["consumer"]
     add_draft("broken", ann, document)
     steps.submit_alone(add_draft("waiting", ann), ann)
@@ -123,7 +123,7 @@ def test_a_later_version_shows_its_changes_and_keeps_its_note(approved, ann):
 
 def test_all_results_are_the_drafts_and_those_of_others_are_not_ticked(approved, ann):
     add_draft("mine", ann)
-    add_draft("theirs", landscape.create_person("bo", "Bo Berg", group="lead-architects"))
+    add_draft("theirs", sample_data.create_person("bo", "Bo Berg", group="lead-architects"))
     page = choose(ann, all="on")
     assert ChangeSet.objects.get().entries.count() == 2
     assert "Edited by Bo Berg." in read_row(page, "theirs").text
@@ -172,7 +172,7 @@ def test_refusals(ann, zoe, monkeypatch):
     assert send_preview(ann).status_code == 403
     assert "Only architects" in read_row(send_preview(ann, "check/"), "one").text
     assert not Review.objects.exists()
-    ann.groups.add(landscape.get_group("lead-architects"))
+    ann.groups.add(sample_data.get_group("lead-architects"))
     monkeypatch.setattr(starting, "MAX_RECORDS", 1)
     assert "A change set can have at most 1 records. Make several sets" in text(choose(ann, "one", "two"))
 

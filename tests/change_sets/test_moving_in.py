@@ -5,7 +5,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.models import Integration, SignOff
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.console.authoring.importing import wiki_pages
 from tests.console.browsing import form, text
@@ -16,8 +16,8 @@ PAGE_COUNT, ROW_COUNT, MAX_SCREENS = 50, 5, 15
 
 
 def test_fifty_pages_and_a_sheet_are_approved_in_fifteen_screens():
-    author = landscape.create_person("author", "Ada Author", group="administrators")
-    approver = landscape.create_person("approver", "Abe Approver", group="approvers")
+    author = sample_data.create_person("author", "Ada Author", group="administrators")
+    approver = sample_data.create_person("approver", "Abe Approver", group="approvers")
     environments = ["Staging", "Production"]
     organisation.set_up(
         name="Co", own_name=author.name, environments=environments, review_mode="one_approver", by=author

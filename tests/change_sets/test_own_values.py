@@ -9,7 +9,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.change_sets import starting
 from registry.services.review import reviews
-from tests import landscape
+from tests import sample_data
 from tests.api.conftest import make_token_client
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
@@ -133,7 +133,7 @@ def test_one_mail_ends_a_set_and_one_button_continues_it(ann, cora, paul, ivy, z
 
 
 def test_only_the_author_continues_and_never_with_a_colleagues_work(ann, zoe):
-    bob = landscape.create_person("bob", "Bob Baker", group="lead-architects")
+    bob = sample_data.create_person("bob", "Bob Baker", group="lead-architects")
     start(ann)
     send_preview(ann)
     draft = reviews.request_changes(Review.objects.open()[0], by=zoe, comment="Reword it.").revision

@@ -22,7 +22,7 @@ from registry.services.catalog import entries
 from registry.services.change_sets import starting
 from registry.services.live import overrides
 from registry.services.review import reviews
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
 from tests.change_sets.sample_changes import FEW_RETRIES, move_url, reword
@@ -88,7 +88,7 @@ def test_a_run_that_was_altered_in_the_database_signs_nothing(ann, zoe, mallory,
 
 
 def test_the_work_of_colleagues_is_never_submitted(ann, approved):
-    colleague = landscape.create_person("bob", "Bob Baker", group="lead-architects")
+    colleague = sample_data.create_person("bob", "Bob Baker", group="lead-architects")
     draft = steps.edit(approved.slug, move_url, ann)
     start(ann, draft=approved.slug)
     steps.edit("refunds", reword, colleague)
@@ -103,7 +103,7 @@ def test_the_work_of_colleagues_is_never_submitted(ann, approved):
 
 
 def test_an_external_signer_learns_only_of_their_own_record(ann, ada, sign):
-    erik = landscape.create_person("erik", "Erik Ek", group="approvers")
+    erik = sample_data.create_person("erik", "Erik Ek", group="approvers")
     Person.objects.filter(pk=erik.pk).update(is_external=True)
     Integration.objects.filter(slug="refunds").update(owner=erik)
     change_set = start(ann)
@@ -146,7 +146,7 @@ def test_a_replaced_system_keeps_none_of_its_urls(ann, ada, catalog):
 
 def test_author_and_signers_learn_that_a_replaced_systems_url_stays(ann, ada, zoe, catalog):
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], contact="bank@example.com", by=ada)
-    old_url = landscape.build_document()["contracts"][0]["base_urls"][0]["url"]
+    old_url = sample_data.build_document()["contracts"][0]["base_urls"][0]["url"]
     sign_in(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
     cells = [name for name, value in list_cells(ann).items() if not value]
     assert "still go to" not in text(send_preview(ann, "check/", **dict.fromkeys(cells, NEW_URL)))
@@ -183,7 +183,7 @@ def test_a_withdrawn_set_can_be_made_again(ann, zoe):
 
 
 def test_too_many_records_are_refused_at_once(ann):
-    landscape.create_integrations(starting.MAX_RECORDS, by=ann, slug=seq("r"))
+    sample_data.create_integrations(starting.MAX_RECORDS, by=ann, slug=seq("r"))
     steps.edit("refunds", move_url, ann)
     assert "more than 1,000" in text(sign_in(ann).post("/change-sets/new/", {"draft": "refunds", "all": ""}))
     assert not ChangeSet.objects.exists()
@@ -222,7 +222,7 @@ def test_a_system_is_replaced_by_name_and_in_one_line(ann, ada, catalog):
         entries.save_system(slug=slug, name=name, team=catalog.teams["platform"], contact="bank@example.com", by=ada)
     # Earlier releases allowed this.
     System.objects.filter(slug="two").update(name="Twin")
-    landscape.create_person("bob", "Bob Baker", group="lead-architects")
+    sample_data.create_person("bob", "Bob Baker", group="lead-architects")
     fields = {"system": "payment-service", "chosen": ["refunds"]}
     assert "several systems" in text(sign_in(ann).post("/change-sets/new/", fields | {"successor": "Twin"}))
     sign_in(ann).post("/change-sets/new/", fields | {"successor": "the bank"})

@@ -7,7 +7,7 @@ import pytest
 from registry.models import Environment, Integration, Membership, Notice, Person, Review, System, Team
 from registry.services.authoring import providers, revisions
 from registry.services.catalog import entries
-from tests import landscape, states
+from tests import sample_data, states
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import get_contract, move_url
 from tests.console.browsing import sign_in, text
@@ -23,11 +23,11 @@ SCHEMA = '{"type": "object"}'
 def shop(approved, ann, ada, cora, sign):
     """Another team's record, in which every value of its own has the word `private`."""
     team = entries.save_team(
-        slug="web", name="Web", leads=[cora], members=[landscape.create_person("wes", "Wes")], by=ada
+        slug="web", name="Web", leads=[cora], members=[sample_data.create_person("wes", "Wes")], by=ada
     )
     entries.save_system(slug="shop", name="Shop", team=team, by=ada)
     document = json.loads(
-        json.dumps(landscape.DOCUMENT).replace("order-service", "shop").replace('"checkout"', '"web"')
+        json.dumps(sample_data.DOCUMENT).replace("order-service", "shop").replace('"checkout"', '"web"')
     )
     contract = get_contract(document)
     contract.update(name="private-name", fallback="private")
@@ -118,7 +118,7 @@ def test_the_next_consumer_gets_only_what_is_the_providers(shop, ann):
 
 
 def test_an_external_person_is_offered_only_what_they_see(shop, catalog):
-    erik = landscape.create_person("erik", "Erik Ek", group="architects")
+    erik = sample_data.create_person("erik", "Erik Ek", group="architects")
     Person.objects.filter(pk=erik.pk).update(is_external=True)
     Membership.objects.create(person=erik, team=catalog.teams["checkout"])
     for url in (PAGE, "/integrations/new/?provider=payment-service"):

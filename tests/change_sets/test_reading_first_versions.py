@@ -7,7 +7,7 @@ import pytest
 from bs4 import BeautifulSoup
 
 from registry.models import ChangeSet
-from tests import landscape
+from tests import sample_data
 from tests.change_sets.chosen_drafts import add_draft, choose
 from tests.change_sets.steps import open_page, send_preview
 from tests.console.browsing import sign_in
@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("catalog")]
 def submit_two(author):
     for slug in ("one", "two"):
         note = {"title": "Fees", "section": "overview", "text": f"| Who | Fee |\n|---|---|\n| {slug} | ~~30~~ 40 |"}
-        add_draft(slug, author, landscape.build_document() | {"notes": [note]})
+        add_draft(slug, author, sample_data.build_document() | {"notes": [note]})
     choose(author, "one", "two")
     send_preview(author)
 

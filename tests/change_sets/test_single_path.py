@@ -17,7 +17,7 @@ from registry.services.background import acting
 from registry.services.live import overrides, releases
 from registry.services.review import reviews
 from registry.support.errors import DomainError
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import (
     FEW_RETRIES,
@@ -48,7 +48,7 @@ CHANGES = (move_url, shorten_total, remove_operation, require_header, reword, cl
 
 
 def build_varied_document(chance, number):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     contract = get_contract(document)
     contract["name"] = chance.choice(["payments-api", f"own-{number}"])
     contract["operations"][0]["name"] = chance.choice(["create-payment", "pay"])
@@ -149,7 +149,7 @@ def test_a_set_equals_the_single_path(seed, catalog, ann, cora, paul, ivy, zoe, 
     chance = random.Random(seed)
     monkeypatch.setattr(acting, "MAX_IN_REQUEST", chance.choice([0, 25]))
     changes = dict.fromkeys([CHANGES[seed % len(CHANGES)], *chance.sample(CHANGES, chance.randrange(3))])
-    author = landscape.create_person("art", "Art Author", group="architects")
+    author = sample_data.create_person("art", "Art Author", group="architects")
     for number in range(6):
         integration = steps.add_approved(f"r{number}", ann, sign, build_varied_document(chance, number))
         if number:

@@ -16,7 +16,7 @@ from registry.services.authoring import integrations
 from registry.services.catalog import entries as catalog_entries
 from registry.services.monitoring.promises import storing
 from registry.services.review import threads
-from tests import landscape, letters, states
+from tests import letters, sample_data, states
 from tests.queries import QueryLimit
 
 FULL = [
@@ -52,8 +52,8 @@ FULL = [
     ("search", {}, "", 5),
     ("search", {}, "?q=payments", 15),
     ("search", {}, "?q=pyaments", 15),
-    ("landscape", {}, "", 20),
-    ("landscape-mermaid", {}, "", 15),
+    ("map", {}, "", 20),
+    ("map-mermaid", {}, "", 15),
     ("systems", {}, "", 15),
     ("organisation", {}, "", 10),
     ("data-flows", {}, "?classification=unclassified", 15),
@@ -149,7 +149,7 @@ def count_queries(client, url):
 
 def add_rows_of_each_kind(number, integration, catalog, *, author, administrator, sign):
     name = f"extra-{number}"
-    lead = landscape.create_person(name, f"Lead {number}")
+    lead = sample_data.create_person(name, f"Lead {number}")
     team = catalog_entries.save_team(slug=name, name=name, leads=[lead], by=administrator)
     catalog_entries.save_system(slug=name, name=name, team=team, by=administrator)
     catalog_entries.save_environment(slug=name, name=name, position=10 + number, by=administrator)
@@ -157,7 +157,7 @@ def add_rows_of_each_kind(number, integration, catalog, *, author, administrator
     proposal = integrations.create(
         name=f"Draft {number}", slug=f"draft-{number}", document=letters.build_document(), by=author
     )
-    neighbor = integrations.create(name=name, slug=name, document=landscape.build_document(), by=author)
+    neighbor = integrations.create(name=name, slug=name, document=sample_data.build_document(), by=author)
     assert neighbor.current and proposal.current
     sign(states.submit(neighbor.current, by=author))
     threads.open_thread(proposal.current, path="sla", text="Why?", by=lead)
@@ -172,7 +172,7 @@ def add_rows_of_each_kind(number, integration, catalog, *, author, administrator
         "home",
         "integrations",
         "problems",
-        "landscape",
+        "map",
         "systems",
         "teams",
         "topics",
@@ -231,12 +231,12 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
 
 
 @pytest.mark.slow
-def test_integration_list_query_count_is_constant(by_ann: Client, ann: Person, catalog: landscape.Catalog) -> None:
+def test_integration_list_query_count_is_constant(by_ann: Client, ann: Person, catalog: sample_data.Catalog) -> None:
     limit = QueryLimit(15)
     for size in (10, 60):
         for number in range(Integration.objects.count(), size):
             integrations.create(
-                name=f"Number {number:03}", slug=f"n-{number}", document=landscape.build_document(), by=ann
+                name=f"Number {number:03}", slug=f"n-{number}", document=sample_data.build_document(), by=ann
             )
         with limit:
             by_ann.get(reverse("integrations"))

@@ -53,6 +53,6 @@ def test_a_page_without_traffic_says_so_once_and_shows_the_stated_load(approved,
 
 def test_a_tile_counts_the_teams_that_depend_on_it(approved, ann, monkeypatch):
     cache.clear()
-    monkeypatch.setattr("console.catalog.landscape_map.MAX_DRAWN_SYSTEMS", 0)
+    monkeypatch.setattr("console.catalog.map_views.MAX_DRAWN_SYSTEMS", 0)
     tiles = list(map(read_text, parse(sign_in(ann).get("/landscape/").content).select(".team-tiles li")))
     assert [tile for tile in tiles if "depend" in tile] == ["Payments 1 team depends on it Payment Service"]

@@ -14,9 +14,9 @@ from server.places import PROJECT
 from tests import states
 from tests.api.conftest import issue_service_token as issue_service_token
 from tests.docs.checked_blocks import CALLS
-from tests.landscape import build_document, get_group
 from tests.overviews.transfers import build_contract
 from tests.programs import find_program
+from tests.sample_data import build_document, get_group
 
 pytestmark = pytest.mark.programs
 CONFLUENCE_EXPORT = """\

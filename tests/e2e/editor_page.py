@@ -10,7 +10,7 @@ from pytest_django.live_server_helper import LiveServer
 
 from registry.models import Integration, Revision
 from registry.services.authoring import integrations
-from tests import landscape
+from tests import sample_data
 from tests.e2e.conftest import WatchedContext, give_session
 
 DESIGN = "/integrations/orders-to-payments/design/"
@@ -20,12 +20,12 @@ YAML = "/integrations/orders-to-payments/edit/yaml/"
 @pytest.fixture
 def draft(transactional_db: None) -> Revision:
     """A complete draft, with the two architects ann and ben."""
-    people = {name: landscape.create_person(name, name.title()) for name in ("cora", "paul", "ivy")}
-    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
-    landscape.create_catalog(by=ada, **people)
-    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
-    landscape.create_person("ben", "Ben Osei", group="lead-architects")
-    document = landscape.build_document()
+    people = {name: sample_data.create_person(name, name.title()) for name in ("cora", "paul", "ivy")}
+    ada = sample_data.create_person("ada", "Ada Adams", group="administrators")
+    sample_data.create_catalog(by=ada, **people)
+    ann = sample_data.create_person("ann", "Ann Archer", group="lead-architects")
+    sample_data.create_person("ben", "Ben Osei", group="lead-architects")
+    document = sample_data.build_document()
     integration = integrations.create(name="Orders to payments", slug="orders-to-payments", document=document, by=ann)
     assert integration.current is not None
     return integration.current

@@ -15,7 +15,7 @@ from registry.dead_letters import edits, ledger, sources
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, RedriveJob
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 from tests.e2e.streams import design_document as design_document
@@ -37,7 +37,7 @@ def source(approved: Integration, stream: Stream, ada: Person) -> DeadLetterSour
 def test_letter_redriven_in_the_browser_reaches_its_stream(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, stream: Stream, ops: Person
 ) -> None:
-    ops.groups.add(landscape.get_group("on-call"))
+    ops.groups.add(sample_data.get_group("on-call"))
     stream.client.xadd(source.place, {"body": '{"order": 7}', "message-id": "evt-7"})
     assert collecting.collect(source.pk) == 1
     page = context.new_page()
@@ -59,7 +59,7 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
 def test_the_plan_follows_the_typed_limit(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, stream: Stream, ops: Person
 ) -> None:
-    ops.groups.add(landscape.get_group("on-call"))
+    ops.groups.add(sample_data.get_group("on-call"))
     for _ in range(3):
         letters.create_letter(source)
     page = context.new_page()
@@ -77,7 +77,7 @@ def test_the_plan_follows_the_typed_limit(
 def test_error_message_survives_auto_refresh(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ops: Person
 ) -> None:
-    ops.groups.add(landscape.get_group("on-call"))
+    ops.groups.add(sample_data.get_group("on-call"))
     job = redriving.start_redrive(source, letters.create_letter(source), by=ops)
     page = context.new_page()
     open_as(page, live_server.url, ops)
@@ -102,7 +102,7 @@ def test_error_message_survives_auto_refresh(
 
 
 def test_an_open_queue_says_when_it_can_no_longer_be_read(live_server, context, source, stream, ops):
-    ops.groups.add(landscape.get_group("on-call"))
+    ops.groups.add(sample_data.get_group("on-call"))
     stream.client.xadd(source.place, {"body": '{"order": 7}'})
     collecting.collect(source.pk)
     page = context.new_page()
@@ -162,7 +162,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 1)
-    ada.groups.add(landscape.get_group("on-call"))
+    ada.groups.add(sample_data.get_group("on-call"))
     keyed, unprocessable = (
         letters.create_letter(source, key=b"7"),
         letters.create_letter(source, message="HTTP 400 VALIDATION_ERROR"),
@@ -241,7 +241,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
 def test_the_preview_of_conventions_follows_typing(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ada: Person
 ) -> None:
-    ada.groups.add(landscape.get_group("on-call"))
+    ada.groups.add(sample_data.get_group("on-call"))
     letters.create_letter(source, body=b'{"failure": {"text": "No stock"}}', headers=[("x-tries", "3")])
     page = context.new_page()
     open_as(page, live_server.url, ada)
@@ -258,7 +258,7 @@ def test_the_preview_of_conventions_follows_typing(
 def test_untouched_edit_form_round_trips_byte_for_byte(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ada: Person
 ) -> None:
-    ada.groups.add(landscape.get_group("on-call"))
+    ada.groups.add(sample_data.get_group("on-call"))
     headers = [("lines", " a\nb\r\rc "), ("\u0007bell ", b"\xff"), ("nul", "\x00"), ("n", 3), ("t", {"a": [1]})]
     page = context.new_page()
     open_as(page, live_server.url, ada)
@@ -273,7 +273,7 @@ def test_untouched_edit_form_round_trips_byte_for_byte(
 def test_letters_are_selected_by_checkbox_and_keyboard(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ops: Person
 ) -> None:
-    ops.groups.add(landscape.get_group("on-call"))
+    ops.groups.add(sample_data.get_group("on-call"))
     for _ in range(3):
         letters.create_letter(source)
     page = context.new_page()

@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, BrowserContext, expect
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
-from tests import landscape
+from tests import sample_data
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 
@@ -28,7 +28,7 @@ PAGES = {
 def with_history(approved: Integration, ann: Person) -> Integration:
     """An integration with 1.0 in force, a withdrawn review of 1.1, and a draft 1.2 with many changes."""
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document()
+    document = sample_data.build_document()
     contract = document["contracts"][0]
     contract["name"] = "payments"
     contract["policy"]["circuit_breaker"]["open_seconds"] = 60
@@ -81,7 +81,7 @@ def test_versions_are_compared_and_restored_without_javascript(
         page.get_by_role("checkbox", name="Saga").uncheck()
         page.get_by_role("button", name="Restore into draft 1.2").click()
         expect(page.get_by_text("Restored from 1.0: contracts. This is draft 1.2.")).to_be_visible()
-    assert with_history.revisions.latest("number").document["contracts"] == landscape.build_document()["contracts"]
+    assert with_history.revisions.latest("number").document["contracts"] == sample_data.build_document()["contracts"]
 
 
 @pytest.mark.long("accessibility")

@@ -7,10 +7,10 @@ import pytest
 from django.contrib.staticfiles import finders
 from playwright.sync_api import Browser
 
-from console.catalog.landscape_map import MAX_DRAWN_SYSTEMS
+from console.catalog.map_views import MAX_DRAWN_SYSTEMS
 from console.catalog.states import State
-from registry.formats.exporters import landscape
-from registry.formats.exporters.landscape import Agreement, Contract, Event, Graph, Layout, Status, System, Topic
+from registry.formats.exporters import maps
+from registry.formats.exporters.maps import Agreement, Contract, Event, Graph, Layout, Status, System, Topic
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 LIST_COLLISIONS = """() => {
@@ -71,25 +71,25 @@ def build_company(integration_count: int) -> Graph:
             topic = Topic(f"events.{number}" * (number % 4 + 1), "kafka", provider, (consumer,))
             event = Event("thing.DONE", provider, (consumer,))
             agreements.append(Agreement(f"i{number}", "Events", state, "low", topics=(topic,), events=(event,)))
-    return landscape.build_graph(agreements, systems)
+    return maps.build_graph(agreements, systems)
 
 
 @pytest.mark.parametrize("integration_count", [10, 20, 30, 2 * MAX_DRAWN_SYSTEMS])
 def test_no_label_floats_or_touches_another(browser: Browser, picture, tmp_path, integration_count: int) -> None:
     company = build_company(integration_count)
-    parts = [landscape.select_around(company, key) for key in company.places]
+    parts = [maps.select_around(company, key) for key in company.places]
     parts.sort(key=lambda part: len(part.links))
     styles = ""
-    for name in ("tokens", "base", "cards", "landscape"):
+    for name in ("tokens", "base", "cards", "map"):
         stylesheet = finders.find(f"css/{name}.css")
         styles += f'<link rel="stylesheet" href="file://{stylesheet}">'
     with browser.new_page() as page:
         for number, graph in enumerate([company, *parts[-3:]]):
-            layout = Layout.read(landscape.arrange(landscape.build_layout_request(graph)))
+            layout = Layout.read(maps.arrange(maps.build_layout_request(graph)))
             statuses = {}
             for key, state in zip(graph.places, cycle(STATES)):
                 statuses[key] = Status(state.level, state.text, state.shape)
-            svg = landscape.render_landscape_svg(graph, layout, address=lambda _: "", statuses=statuses)
+            svg = maps.render_map_svg(graph, layout, address=lambda _: "", statuses=statuses)
             path = tmp_path / f"{number}.html"
             path.write_text(f'<!DOCTYPE html><meta charset="utf-8">{styles}<div>{svg}</div>')
             page.goto(path.as_uri())

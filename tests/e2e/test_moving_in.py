@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from registry.models import Integration
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.background import finish_imports
 from tests.console.authoring.importing import wiki_pages
 from tests.e2e.conftest import give_session
@@ -15,8 +15,8 @@ PAGE_COUNT = 6
 
 
 def test_pages_are_imported_submitted_and_signed_together(context, live_server, list_layout_problems, picture):
-    author = landscape.create_person("author", "Ada Author", group="administrators")
-    landscape.create_person("approver", "Abe Approver", group="approvers")
+    author = sample_data.create_person("author", "Ada Author", group="administrators")
+    sample_data.create_person("approver", "Abe Approver", group="approvers")
     organisation.set_up(name="Co", own_name=author.name, environments=["Live"], review_mode="one_approver", by=author)
     page, other_page, problems = context.new_page(), context.new_page(), {}
 

@@ -32,7 +32,7 @@ from registry.services.audit import integrity
 from registry.services.catalog import entries as catalogs
 from registry.services.review import reviews, submitting, threads
 from registry.support.errors import Conflict, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.drafts import save_section
 from tests.faults.racing import Action, Race, make_signing, name_outcomes
@@ -73,7 +73,7 @@ def test_concurrent_final_signatures_approve_once(
 
 
 def test_two_leads_signing_the_same_role_leave_a_single_signature(
-    race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, mallory: Person
+    race: Race, in_review: Review, catalog: sample_data.Catalog, cora: Person, mallory: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
     rounds = copy_review(in_review, ROUNDS)
@@ -101,7 +101,7 @@ def test_concurrent_approvals_get_release_numbers_without_gaps(
     race: Race, in_review: Review, sign: Callable[..., None], zoe: Person, mallory: Person
 ) -> None:
     """Needs two approvers, because simultaneous actions of one user wait for each other."""
-    mallory.groups.add(landscape.get_group("approvers"))
+    mallory.groups.add(sample_data.get_group("approvers"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
     rounds = copy_review(in_review, ROUNDS)
     pairs = zip(rounds[::2], rounds[1::2], strict=True)
@@ -146,7 +146,7 @@ def test_concurrent_rewrite_never_gets_an_unseen_text_signed(
 
 
 def test_lead_of_all_teams_signs_only_a_single_role_concurrently(
-    race: Race, in_review: Review, catalog: landscape.Catalog, mallory: Person
+    race: Race, in_review: Review, catalog: sample_data.Catalog, mallory: Person
 ) -> None:
     for team in catalog.teams.values():
         Membership.objects.create(team=team, person=mallory, is_lead=True)
@@ -160,7 +160,7 @@ def test_lead_of_all_teams_signs_only_a_single_role_concurrently(
 
 
 def test_signature_racing_role_removal_comes_first_or_is_refused(
-    race: Race, in_review: Review, sign: Callable[..., None], catalog: landscape.Catalog, cora: Person, ada: Person
+    race: Race, in_review: Review, sign: Callable[..., None], catalog: sample_data.Catalog, cora: Person, ada: Person
 ) -> None:
     """This is the last signature, so an invalid one would approve the version. The audit log shows which action came
     first.
@@ -189,7 +189,7 @@ def test_approver_editing_concurrently_cannot_approve_own_edit(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, zoe: Person
 ) -> None:
     """zoe approves the version under review, while ann withdraws it and zoe herself edits it."""
-    zoe.groups.add(landscape.get_group("lead-architects"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
     rounds = copy_review(in_review, ROUNDS)
     outcomes = Counter(
@@ -339,7 +339,7 @@ def test_concurrent_saves_are_merged_or_raise_a_conflict(
     race: Race, integration: Integration, ann: Person, zoe: Person, together: bool
 ) -> None:
     """Both users edit the same version. Each change is either saved, or its author is asked to resolve a conflict."""
-    zoe.groups.add(landscape.get_group("lead-architects"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
     fields = ("purpose", "purpose" if together else "impact_if_down")
     for turn in range(ROUNDS):
         draft = Revision.objects.select_related("integration").get(integration=integration)
@@ -420,7 +420,7 @@ def test_sign_page_shows_changes_after_a_concurrent_edit(
 
 
 def test_slower_signer_of_a_role_sees_the_first_signer(
-    race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, mallory: Person
+    race: Race, in_review: Review, catalog: sample_data.Catalog, cora: Person, mallory: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
     pages = {person: sign_in(person) for person in (cora, mallory)}
@@ -435,7 +435,7 @@ def test_slower_signer_of_a_role_sees_the_first_signer(
 
 
 def test_signing_three_roles_concurrently_refuses_two_with_a_reason(
-    race: Race, in_review: Review, catalog: landscape.Catalog, mallory: Person
+    race: Race, in_review: Review, catalog: sample_data.Catalog, mallory: Person
 ) -> None:
     for team in catalog.teams.values():
         Membership.objects.create(team=team, person=mallory, is_lead=True)
@@ -450,7 +450,7 @@ def test_signing_three_roles_concurrently_refuses_two_with_a_reason(
 
 
 def test_sign_page_explains_a_concurrent_role_removal(
-    race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, ada: Person
+    race: Race, in_review: Review, catalog: sample_data.Catalog, cora: Person, ada: Person
 ) -> None:
     team, page = catalog.teams["checkout"], sign_in(cora)
     rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
@@ -471,7 +471,7 @@ def test_sign_page_explains_a_concurrent_role_removal(
 def test_sign_page_explains_refusal_after_a_concurrent_own_edit(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, zoe: Person
 ) -> None:
-    zoe.groups.add(landscape.get_group("lead-architects"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
     page = sign_in(zoe)
     rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()

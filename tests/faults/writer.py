@@ -23,7 +23,7 @@ from registry.services.accounts import tokens  # noqa: E402
 from registry.services.authoring import integrations  # noqa: E402
 from registry.services.live import releases  # noqa: E402
 from registry.services.review import submitting  # noqa: E402
-from tests import landscape  # noqa: E402
+from tests import sample_data  # noqa: E402
 
 NAMES = ("orders-to-payments", "refunds", "vouchers", "invoices")
 ended = threading.Event()
@@ -32,15 +32,15 @@ threads: list[threading.Thread] = []
 
 def setup() -> dict[str, str]:
     """Create integrations that are in force, and a token that can read their settings."""
-    leads = {name: landscape.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
-    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
-    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
-    zoe = landscape.create_person("zoe", "Zoe Zimmer", group="approvers")
-    landscape.create_catalog(by=ada, **leads)
+    leads = {name: sample_data.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
+    ada = sample_data.create_person("ada", "Ada Adams", group="administrators")
+    ann = sample_data.create_person("ann", "Ann Archer", group="lead-architects")
+    zoe = sample_data.create_person("zoe", "Zoe Zimmer", group="approvers")
+    sample_data.create_catalog(by=ada, **leads)
     roles = {"author": ann, "consumer_lead": leads["cora"], "provider_lead": leads["paul"], "platform": leads["ivy"]}
-    sign = landscape.make_signer({**roles, "approver": zoe})
+    sign = sample_data.make_signer({**roles, "approver": zoe})
     for name in NAMES:
-        integration = integrations.create(name=name.title(), slug=name, document=landscape.build_document(), by=ann)
+        integration = integrations.create(name=name.title(), slug=name, document=sample_data.build_document(), by=ann)
         assert integration.current is not None
         sign(submitting.submit(integration.current, by=ann, if_match=integration.current.etag, change_note="First"))
     return token()

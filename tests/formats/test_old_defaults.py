@@ -12,7 +12,7 @@ from registry.models import DraftEdit, Person, Revision, Thread
 from registry.services.audit import integrity
 from registry.services.authoring import putting_aside, revisions, taking_up
 from registry.services.review import reviews, submitting, threads
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision
 from tests.drafts import save_section
@@ -67,7 +67,7 @@ def test_a_draft_that_was_put_aside_returns_with_the_thread(approved, ann):
 
 
 def test_an_author_who_is_still_here_can_resolve_the_thread(draft, ann):
-    ben = landscape.create_person("ben", "Ben Osei", group="lead-architects")
+    ben = sample_data.create_person("ben", "Ben Osei", group="lead-architects")
     save_section(draft, "consistency", {"model": "strong"}, by=ben, if_match=draft.etag)
     Person.objects.filter(pk=ann.pk).update(is_active=False)
     mark_defaults(draft)

@@ -10,7 +10,7 @@ from model_bakery import baker
 from registry.models import Broker, DeadLetterSource, Notice, OutboxMessage, Review, Revision, to_version
 from registry.services.authoring import house_rules, verdicts
 from registry.services.operations import upgrade_notices
-from tests import database, landscape
+from tests import database, sample_data
 from tests.alerting import versions
 from tests.console.browsing import sign_in, text
 
@@ -125,7 +125,7 @@ def test_mapped_fields_move_to_the_removed_headers(ada, catalog, mapping, remove
 def test_an_old_review_keeps_its_verdict_and_its_signatures(approved, ann, sign, was_on, verdict):
     revisions = []
     for example in ('{"id": 1}', '{"id": 1, "fee": 2}'):
-        document = landscape.build_document()
+        document = sample_data.build_document()
         document["contracts"][0]["operations"][0]["responses"][0]["body_example"] = example
         revisions.append(versions.approve(document, ann, sign))
 

@@ -9,7 +9,7 @@ from registry.models import Integration
 from registry.services.authoring import revisions
 from registry.services.importing import sheet_imports
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 
 SYSTEMS = [f"app-{letter}" for letter in "abcdefghijkl"]
 TEAMS = ("checkout", "payments", "platform")
@@ -94,7 +94,7 @@ def load_documents():
 
 
 def submit(row, by):
-    document = json.dumps(landscape.build_document())
+    document = json.dumps(sample_data.build_document())
     document = json.loads(document.replace("order-service", row.consumer).replace("payment-service", row.provider))
     for party in document["parties"]:
         party["team"] = TEAM_OF[party["system"]]

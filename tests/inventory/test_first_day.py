@@ -71,7 +71,7 @@ def test_events_without_a_topic_are_no_call(ann, url):
 @pytest.mark.parametrize(("answers", "slugs"), [({}, {"if-1"}), ({"status:decommissioned": "no"}, {"if-1", "if-2"})])
 def test_a_row_that_has_ended_is_no_plan(ann, answers, slugs):
     plan = import_sheet(SHEET.replace(b"Kafka,Live", b"Kafka,Decommissioned"), ann, answers)
-    assert set(load_documents()) == slugs and ("stock" in plan.landscape.systems) == ("if-2" in slugs)
+    assert set(load_documents()) == slugs and ("stock" in plan.contents.systems) == ("if-2" in slugs)
     losses = [left_out.text for left_out in plan.left_out]
     assert losses == ([] if answers else ["Not created: 1 row with the status “Decommissioned”."])
 

@@ -117,7 +117,7 @@ def test_one_more_system_gives_teams(catalog, ann):
 
 
 def test_too_many_lines_give_teams(catalog, ann, monkeypatch):
-    monkeypatch.setattr("console.catalog.landscape_map.MAX_LINKS", 5)
+    monkeypatch.setattr("console.catalog.map_views.MAX_LINKS", 5)
     import_company(build_company(6, 12), ann)
     assert "Teams and their systems" in text(sign_in(ann).get("/landscape/"))
 

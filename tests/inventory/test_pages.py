@@ -9,7 +9,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from registry.models import AccessPolicy, Integration, Upload
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.console.authoring.importing import sheet_previews
 from tests.console.authoring.importing.document_table import press, upload
 from tests.console.browsing import form, sign_in, text
@@ -141,7 +141,7 @@ def test_a_draft_that_was_submitted_since_takes_no_page(ann):
 def test_drafts_of_other_teams_are_neither_offered_nor_filled(ann):
     import_rows(ann)
     AccessPolicy.objects.update(is_strict=True)
-    before, browser = load_documents(), sign_in(landscape.create_person("olga", "Olga Other", group="architects"))
+    before, browser = load_documents(), sign_in(sample_data.create_person("olga", "Olga Other", group="architects"))
     table = upload(browser, write_page("a.md", "IF-7"), write_page("b.md", "IF-8"))
     assert "Flow" not in table.text
     table = press(browser, table, **{"target-0": "if-7", "take-1": None})

@@ -14,8 +14,8 @@ from registry.services.set_up import organisation
 from tests.api.conftest import make_token_client
 from tests.involved_systems.console_steps import submit_in_console
 from tests.involved_systems.records import ZEBRA, build_document, build_saga
-from tests.landscape import DOCUMENT
 from tests.registry.services.review.signing_steps import sign_as, submit
+from tests.sample_data import DOCUMENT
 
 FIRST_VERSION = build_document(
     parties=[*DOCUMENT["parties"], ZEBRA],

@@ -14,7 +14,7 @@ from tests.change_sets.steps import add_approved
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import load_revision, run_command, store
 from tests.involved_systems.records import ZEBRA, build_document, build_saga
-from tests.landscape import DOCUMENT
+from tests.sample_data import DOCUMENT
 
 COMMANDS = {"name": "meal.commands", "producer": "order-service", "retention": "P7D"}
 

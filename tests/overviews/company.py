@@ -18,7 +18,7 @@ from registry.services.live import instances, releases, rollouts
 from registry.services.live.plans.state import RolloutOptions
 from registry.services.review import submitting
 from registry.support.errors import Conflict
-from tests import landscape
+from tests import sample_data
 
 SYSTEMS = ("alpha", "beta", "gamma", "delta")
 ENVIRONMENTS = ("staging", "production")
@@ -44,7 +44,7 @@ class Served:
 def build_document(design: Design, number: int = 0) -> dict[str, Any]:
     """The provider also publishes an event on a topic, and each system has a team of its own."""
     consumer, provider = design.consumer, design.provider
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["overview"]["type"] = "bidirectional"
     document["overview"]["impact_if_down"] = f"{consumer} misses {provider}."
     for party, system in zip(document["parties"], (consumer, provider), strict=True):
@@ -75,7 +75,7 @@ class Company:
         )
         self.secrets: list[str] = []
         for slug in SYSTEMS:
-            lead = landscape.create_person(f"{slug}-lead", f"{slug.title()} Lead", group="architects")
+            lead = sample_data.create_person(f"{slug}-lead", f"{slug.title()} Lead", group="architects")
             team = entries.save_team(
                 slug=f"{slug}-team", name=f"Team {slug}", contact=f"{slug}@example.com", leads=[lead], by=ada
             )
@@ -140,7 +140,7 @@ class Company:
         self.sign(self.submit(slug, design, document))
 
     def sign(self, review):
-        landscape.make_signer({"author": self.ann, "approver": self.zoe})(review)
+        sample_data.make_signer({"author": self.ann, "approver": self.zoe})(review)
 
     def promote(self, slug):
         releases.promote(Integration.objects.get(slug=slug), self.production, by=self.zoe)

@@ -32,7 +32,7 @@ from registry.services.live import releases
 from registry.services.reorganising import rights as named_rights
 from registry.services.review import reviews
 from registry.support.errors import NotAllowed
-from tests import landscape, letters, states
+from tests import letters, sample_data, states
 from tests.api.conftest import make_token_client
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
@@ -48,8 +48,8 @@ LEAVE = {"kind": "leave", "subject": "paul", "target": "bea"}
 @pytest.fixture
 def bea(catalog, ada, paul):
     AccessPolicy.objects.update(is_strict=True)
-    paul.groups.add(landscape.get_group("architects"))
-    lead = landscape.create_person("bea", "Bea Bell", group="architects")
+    paul.groups.add(sample_data.get_group("architects"))
+    lead = sample_data.create_person("bea", "Bea Bell", group="architects")
     entries.save_team(slug="billing", name="Billing", contact="billing@example.com", leads=[lead], by=ada)
     return lead
 
@@ -126,7 +126,7 @@ def test_the_catalog_moves_contacts_but_no_rights(approved, ada, bea):
 def test_only_the_new_team_signs_the_next_change(approved, ada, ann, bea, paul, named_team):
     reorganise(ada, MOVE)
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["parties"][1]["team"] = named_team
     review = states.submit(revisions.save(draft, document, by=ann, if_match=draft.etag), by=ann)
     assert (list(Review.objects.waiting_for(bea)), list(Review.objects.waiting_for(paul))) == ([review], [])
@@ -266,14 +266,14 @@ def test_a_late_handover_says_that_the_successor_cannot_sign(review, ada, bea, p
 
 
 def test_a_handover_names_only_the_roles_that_the_successor_lacks(ada, bea, paul):
-    paul.groups.add(landscape.get_group("approvers"))
+    paul.groups.add(sample_data.get_group("approvers"))
     effects = sign_in(ada).get("/reorganise/", LEAVE).context["preview"].effects
     assert effects["Roles that Bea Bell lacks and doesn't get here"] == ["approvers"]
 
 
 def test_a_review_is_not_the_status_of_the_live_version(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["overview"]["purpose"] = "Takes the payments of all shops."
     states.submit(revisions.save(draft, document, by=ann, if_match=draft.etag), by=ann)
     page = text(sign_in(ann).get("/systems/payment-service/"))

@@ -6,7 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.models import paginate
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.overviews import judge
 from tests.overviews.company import Company, Design, build_document
@@ -98,9 +98,9 @@ def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monke
     assert "URL is still live in" in text(browser.get("/landscape/?system=beta"))
     company.draft("second", Design("beta", "delta", "internal"))
     assert "its URL is still live" in text(browser.get("/landscape/?system=beta"))
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["base_urls"][-1]["url"] = "https://gamma.example.com"
-    monkeypatch.setattr(landscape, "build_document", lambda: document)
+    monkeypatch.setattr(sample_data, "build_document", lambda: document)
     company.approve("first", NEW)
     company.promote("first")
     system, downtime = read_pages()

@@ -14,7 +14,7 @@ from registry.design.rules import house
 from registry.models import Integration, Notice, SurveyFinding
 from registry.services.authoring import house_rules, rechecks, revisions, surveys
 from registry.services.catalog import entries
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read_rows
 from tests.overviews.company import Company, Design, build_document
@@ -44,7 +44,7 @@ def test_a_house_rule_fires_exactly_if_a_served_policy_breaks_it():
         }
 
     for _ in range(60):
-        document = landscape.build_document()
+        document = sample_data.build_document()
         document["contracts"][0]["policy"] |= {
             "environments": [{"environment": "production", **choose_values()}],
             "operations": [{"operation": "create-payment", **choose_values()}],
@@ -60,7 +60,7 @@ def test_a_house_rule_fires_exactly_if_a_served_policy_breaks_it():
 
 def test_a_house_rule_binds_the_policy_of_an_environment(draft, ada):
     house_rules.save("few", FEW_RETRIES, by=ada)
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["policy"]["environments"] = [{"environment": "production", "retry": {"max_retries": 6}}]
 
     findings = revisions.check_record(draft, documents.parse(document))

@@ -11,7 +11,7 @@ from registry.models import Revision
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations
 from registry.support import released_api
-from tests import landscape
+from tests import sample_data
 from tests.access import company
 from tests.record_fields import build_full_document
 from tests.released.strict_client import StrictClient
@@ -41,7 +41,7 @@ def connect(release, person, pin):
 
 def connect_to_company(release, pin):
     person, side, _ = company.set_up("operator")
-    person.groups.add(landscape.get_group("lead-architects"))
+    person.groups.add(sample_data.get_group("lead-architects"))
     return connect(release, person, pin), side
 
 

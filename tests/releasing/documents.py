@@ -2,14 +2,14 @@
 
 from datetime import datetime
 
-from tests import landscape
+from tests import sample_data
 
 
 def build_document(design, version):
-    document = landscape.build_document(monitoring={"roll_back_on_alert": True}, contracts=[])
+    document = sample_data.build_document(monitoring={"roll_back_on_alert": True}, contracts=[])
     document["overview"]["project"] = f"Step {version}"
     for name, settings in sorted(design.items()):
-        [contract] = landscape.build_document()["contracts"]
+        [contract] = sample_data.build_document()["contracts"]
         contract["name"] = name
         contract["policy"]["retry"]["max_retries"] = settings["retries"]
         contract["policy"]["timeouts"]["total_ms"] = settings["total_ms"]

@@ -18,7 +18,7 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import alerts
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console import browsing
 from tests.releasing import documents
 from tests.releasing.model import ENVIRONMENTS
@@ -47,7 +47,9 @@ class Installation:
             Environment.objects.filter(slug=name).update(**promotion)
         self.people = {"zoe": zoe}
         for group, names in (("approvers", APPROVERS), ("on-call", ON_CALL)):
-            self.people |= {name: landscape.create_person(name, f"{name.title()} Test", group=group) for name in names}
+            self.people |= {
+                name: sample_data.create_person(name, f"{name.title()} Test", group=group) for name in names
+            }
         self.clients = {
             name: connect(tokens.issue_personal(name="ci", person=person, by=person))
             for name, person in self.people.items()
@@ -275,7 +277,7 @@ class Installation:
 
     def leave(self, environment, by):
         groups = self.people[by].groups
-        groups.set([] if groups.exists() else [landscape.get_group("approvers")])
+        groups.set([] if groups.exists() else [sample_data.get_group("approvers")])
         self.wait(environment, 0)
 
     def retire(self, environment):

@@ -25,7 +25,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
 from server.launching.ports import find_free_port
 from server.launching.processes import stop_all, wrap_to_exit_with_parent
-from tests import landscape
+from tests import sample_data
 from tests.database import database_url, empty
 
 SLUG = "orders-to-payments"
@@ -106,19 +106,19 @@ def failing() -> Iterator[Provider]:
 @pytest.fixture(scope="module")
 def module_change(database: None, failing: Provider) -> Change:
     """An integration with 1.0 in force, which uses the URL of the failing provider."""
-    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
-    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
-    zoe = landscape.create_person("zoe", "Zoe Zimmer", group="approvers")
-    cora, paul, ivy = (landscape.create_person(username, username.title()) for username in ("cora", "paul", "ivy"))
-    landscape.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
-    document = landscape.build_document()
+    ada = sample_data.create_person("ada", "Ada Adams", group="administrators")
+    ann = sample_data.create_person("ann", "Ann Archer", group="lead-architects")
+    zoe = sample_data.create_person("zoe", "Zoe Zimmer", group="approvers")
+    cora, paul, ivy = (sample_data.create_person(username, username.title()) for username in ("cora", "paul", "ivy"))
+    sample_data.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     contract["base_urls"][0]["url"] = f"{failing.url}/v1"
     contract["policy"]["retry"] |= {"base_delay_ms": 20, "jitter": "none", "retry_on_statuses": [500, 502, 503, 429]}
     contract["policy"]["circuit_breaker"] |= {"minimum_calls": 10}
     integration = integrations.create(name="Orders to payments", slug=SLUG, document=document, by=ann)
     signers = {"author": ann, "consumer_lead": cora, "provider_lead": paul, "platform": ivy, "approver": zoe}
-    changer = Change(integration, document, ann, landscape.make_signer(signers))
+    changer = Change(integration, document, ann, sample_data.make_signer(signers))
     assert integration.current
     changer.submit(integration.current)
     return changer

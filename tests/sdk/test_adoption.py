@@ -20,7 +20,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import integrations, revisions
 from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from server.places import PROJECT
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import Window, load_revision, parse, read_text
 from tests.sdk.conftest import wait_until
@@ -101,7 +101,9 @@ def service(request, registry_url, provider, tmp_path, monkeypatch):
 def create_draft(slug, author):
     Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
     contract = {"name": "payments-api", "protocol": "rest", "consumer": "order-service", "provider": "payment-service"}
-    return integrations.create(name=slug, slug=slug, document=landscape.build_document(contracts=[contract]), by=author)
+    return integrations.create(
+        name=slug, slug=slug, document=sample_data.build_document(contracts=[contract]), by=author
+    )
 
 
 def read_stated_range(sentences, environment):

@@ -26,7 +26,7 @@ from sdk_contract.provider import Provider, Reply
 
 from registry.models import Environment, Instance
 from registry.services.live import overrides
-from tests import landscape
+from tests import sample_data
 from tests.database import owner_url
 from tests.sdk.conftest import ENVIRONMENT, SLUG, Change, wait_until
 
@@ -216,7 +216,7 @@ def test_approved_deduplication_window_is_applied(
 def test_override_forces_the_breaker_open_until_it_ends(
     sdk_integration: Integration, provider: Provider, change: Change, assert_applied: AppliedCheck
 ) -> None:
-    on_call = landscape.create_person("otto", "Otto Oncall", group="on-call")
+    on_call = sample_data.create_person("otto", "Otto Oncall", group="on-call")
     environment = Environment.objects.get(slug=ENVIRONMENT)
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     override = overrides.begin(

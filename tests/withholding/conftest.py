@@ -1,8 +1,8 @@
 import pytest
 
-from tests import landscape
+from tests import sample_data
 
 
 @pytest.fixture
 def audrey(restored_fixtures):
-    return landscape.create_person("audrey", "Audrey Auditor", group="auditors")
+    return sample_data.create_person("audrey", "Audrey Auditor", group="auditors")

@@ -18,7 +18,7 @@ from model_bakery import baker
 from registry.access.withholding.tables import EDITABLE
 from registry.models import Integration, Membership, Person, Team, Webhook, Withholding
 from registry.services.audit import webhook_queue
-from tests import landscape
+from tests import sample_data
 from tests.access import company
 from tests.console.browsing import read_fragment_form, sign_in
 from tests.console.document.blocks import Window, parse
@@ -41,7 +41,7 @@ class Judge:
 
     def __init__(self, caplog):
         person, self.side, _ = company.set_up("operator")
-        person.groups.add(landscape.get_group("lead-architects"))
+        person.groups.add(sample_data.get_group("lead-architects"))
         Membership.objects.create(person=person, team=Team.objects.get(slug="customer"), is_lead=True)
         baker.make(Webhook, kinds=list(webhook_queue.KINDS), url="http://127.0.0.1:9/", created_by=person)
         self.client, self.caplog = sign_in(person), caplog

@@ -27,7 +27,7 @@ from registry.services.authoring import attachments, descriptions, lifecycle, re
 from registry.services.review import submitting, threads
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape, states
+from tests import sample_data, states
 from tests.access import company
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import SLUG, Window, load_revision
@@ -121,7 +121,7 @@ def read_routes(person):
 @pytest.mark.long("sweeps")
 @pytest.mark.parametrize("kind", company.KINDS)
 def test_no_route_shows_it_to_any_role(withheld, cora, kind):
-    cora.groups.set(map(landscape.get_group, company.KINDS[kind]))
+    cora.groups.set(map(sample_data.get_group, company.KINDS[kind]))
     cora.is_external = kind == "external"
     cora.save()
     leaks, marked_urls = read_routes(cora)

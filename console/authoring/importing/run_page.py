@@ -8,7 +8,7 @@ from django.shortcuts import render
 from django.urls import reverse
 from django.views.decorators.http import require_safe
 
-from console.authoring.importing import imports, landscape_imports, many_documents
+from console.authoring.importing import imports, many_documents, sheets
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.models import ImportRun
@@ -17,7 +17,7 @@ from registry.services.importing import document_batches, runs, sheet_imports
 
 _OUTCOME_PAGES: dict[str, Callable[[PageRequest, ImportRun], HttpResponse]] = {
     document_batches.FORMAT: many_documents.show_outcome,
-    sheet_imports.FORMAT: landscape_imports.show_outcome,
+    sheet_imports.FORMAT: sheets.show_outcome,
 }
 """What each kind of import answers when its run has finished. A form in that answer has to name its `action`."""
 

@@ -1,4 +1,4 @@
-"""The index: one row for each item that a version mentions, for filters, the landscape map and usage queries.
+"""The index: one row for each item that a version mentions, for filters, the map and usage queries.
 
 The rows are replaced in the transaction that saves the version. They can always be rebuilt from the records.
 """

@@ -24,7 +24,7 @@ from registry.models import (
     Webhook,
     mentions,
 )
-from registry.models.landscape import MapFilters
+from registry.models.map_rows import MapFilters
 from registry.services import locks
 from registry.services.audit import events, person_changes
 from registry.services.catalog import needed_signers

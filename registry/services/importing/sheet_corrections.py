@@ -8,7 +8,7 @@ from registry.access import permissions
 from registry.design import diff
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
-from registry.formats.importers.landscape import Landscape, NewIntegration
+from registry.formats.importers.sheets import NewIntegration, SheetContents
 from registry.models import Event, Person, Revision
 from registry.services.importing.sheet_matching import IMPORT_KINDS, has_same_sides, is_read_otherwise
 
@@ -23,7 +23,7 @@ class Correction:
     """The sections of the record that change."""
 
 
-def find_corrections(contents: Landscape, drafts: Mapping[str, Revision], *, by: Person) -> dict[str, Correction]:
+def find_corrections(contents: SheetContents, drafts: Mapping[str, Revision], *, by: Person) -> dict[str, Correction]:
     untouched = _filter_untouched({draft.integration.slug for draft in drafts.values() if draft.may_change})
     corrections = {}
     for slug, draft in drafts.items():

@@ -11,10 +11,10 @@ from registry.access import permissions
 from registry.design.attached_files import compute_digest
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Problem
-from registry.formats.importers import landscape
-from registry.formats.importers.landscape import Landscape, NewIntegration
-from registry.formats.importers.landscape.assignments import COLUMN, FIRST_ROW, UNIT, Question
-from registry.formats.importers.landscape.editors import Editor
+from registry.formats.importers import sheets
+from registry.formats.importers.sheets import NewIntegration, SheetContents
+from registry.formats.importers.sheets.assignments import COLUMN, FIRST_ROW, UNIT, Question
+from registry.formats.importers.sheets.editors import Editor
 from registry.models import CustomField, Integration, Person, System, Team
 from registry.services.authoring import (
     descriptions,
@@ -54,7 +54,7 @@ class PlanItem:
 class Plan:
     """What an import would create."""
 
-    landscape: Landscape
+    contents: SheetContents
     source: uploads.Source
     teams: list[PlanItem]
     systems: list[PlanItem]
@@ -92,14 +92,14 @@ class Plan:
 
     @property
     def questions(self) -> list[Question]:
-        return list(self.landscape.assignments.questions.values())
+        return list(self.contents.assignments.questions.values())
 
     @property
     def digest(self) -> str:
         """Changes when answers lead to something that their author hasn't seen, such as a new question."""
         readings = [question.answer for question in self.questions if question.subject in (FIRST_ROW, COLUMN, UNIT)]
         keys = [question.key for question in self.questions]
-        counts = len(_filter_new(self.integrations)), len(self.landscape.unread_cells), len(self.ended)
+        counts = len(_filter_new(self.integrations)), len(self.contents.unread_cells), len(self.ended)
         return hashlib.sha256(ascii((readings, keys, counts)).encode()).hexdigest()[:12]
 
 
@@ -117,7 +117,7 @@ def plan_import(
     for custom_field in CustomField.objects.all():
         custom_fields[custom_field.subject].append(custom_field.definition)
     with uploads.convert_errors(filename):
-        contents = landscape.read(content, filename, systems, teams, custom_fields, answers, editor)
+        contents = sheets.read(content, filename, systems, teams, custom_fields, answers, editor)
     may_manage = permissions.may_manage_catalog(by)
     may_edit = permissions.may_edit(by)
     digest = compute_digest(content)
@@ -186,7 +186,7 @@ def plan_import(
 
 
 def _find_differences(
-    contents: Landscape,
+    contents: SheetContents,
     matches: sheet_matching.Matches,
     corrections: Mapping[str, sheet_corrections.Correction],
 ) -> dict[str, list[str]]:
@@ -199,7 +199,7 @@ def _find_differences(
     return differences
 
 
-def _drop_unused_systems(contents: Landscape, untaken_slugs: Container[str]) -> None:
+def _drop_unused_systems(contents: SheetContents, untaken_slugs: Container[str]) -> None:
     """Leave out the systems that only rows name which aren't taken, and the teams that only those systems have."""
     used_systems = set(contents.listed_systems)
     for slug, new in contents.integrations.items():
@@ -213,12 +213,12 @@ def _drop_unused_systems(contents: Landscape, untaken_slugs: Container[str]) -> 
 def apply_import(plan: Plan, *, by: Person, report_progress: Callable[[int], None] = lambda _: None) -> None:
     """Create and correct all, or nothing. Raises Conflict if someone has edited a draft since the plan."""
     _require_complete(plan)
-    teams = {team.slug: plan.landscape.teams[team.slug] for team in _filter_new(plan.teams)}
-    systems = {system.slug: plan.landscape.systems[system.slug] for system in _filter_new(plan.systems)}
+    teams = {team.slug: plan.contents.teams[team.slug] for team in _filter_new(plan.teams)}
+    systems = {system.slug: plan.contents.systems[system.slug] for system in _filter_new(plan.systems)}
     with entries.add_imported(teams, systems, by=by):
-        owners = _load_owners(plan.landscape)
+        owners = _load_owners(plan.contents)
         done = _save_corrections(plan, owners, by=by) if plan.corrects else 0
-        rows = zip(plan.integrations, plan.landscape.integrations.values(), strict=True)
+        rows = zip(plan.integrations, plan.contents.integrations.values(), strict=True)
         new_rows = [(plan_item.slug, new) for plan_item, new in rows if plan_item.action == "create"]
         for batch in itertools.batched(new_rows, BATCH_SIZE, strict=False):
             report_progress(done)
@@ -237,7 +237,7 @@ def _require_complete(plan: Plan) -> None:
         raise Invalid([Problem(plan.source.filename, "has no row that can be imported", fix)])
 
 
-def _load_owners(contents: Landscape) -> Owners:
+def _load_owners(contents: SheetContents) -> Owners:
     rows = System.objects.filter(slug__in=contents.systems).values_list("slug", "team__slug", "team__contact")
     return {
         slug: {"team": team or contents.systems[slug].get("team"), "contact": contact} for slug, team, contact in rows

@@ -7,7 +7,7 @@ from django.db.models import Q
 
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
-from registry.formats.importers.landscape import Landscape
+from registry.formats.importers.sheets import SheetContents
 from registry.models import Event, Integration, Person, Revision
 from registry.models.authoring import stages
 
@@ -23,7 +23,7 @@ class Mark:
     """A person has decided since the last sheet, so the sheet changes nothing."""
 
 
-def compare(contents: Landscape, versions: Mapping[str, Revision], *, by: Person) -> dict[str, Mark]:
+def compare(contents: SheetContents, versions: Mapping[str, Revision], *, by: Person) -> dict[str, Mark]:
     """Return the differences by the row's slug. `versions` are the newest ones of the existing integrations."""
     differing = {}
     for slug, version in versions.items():
@@ -44,7 +44,7 @@ def compare(contents: Landscape, versions: Mapping[str, Revision], *, by: Person
 
 
 def list_ended(
-    contents: Landscape, versions: Mapping[str, Revision], marks: Mapping[str, Mark], *, by: Person
+    contents: SheetContents, versions: Mapping[str, Revision], marks: Mapping[str, Mark], *, by: Person
 ) -> dict[str, Integration]:
     """Return the drafts to retire, by the row's slug. What has been submitted is only retired on its own page."""
     ended = {}

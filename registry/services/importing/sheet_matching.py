@@ -7,8 +7,8 @@ import itertools
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from registry.formats.importers.landscape import Landscape, NewIntegration
-from registry.formats.importers.landscape.model import TYPES_FROM_PROVIDER
+from registry.formats.importers.sheets import NewIntegration, SheetContents
+from registry.formats.importers.sheets.model import TYPES_FROM_PROVIDER
 from registry.models import Event, Integration, Revision
 from registry.models.audit import IMPORTED
 
@@ -27,7 +27,7 @@ class Matches:
     """The newest versions of the existing integrations."""
 
 
-def match_integrations(contents: Landscape, digest: str) -> Matches:
+def match_integrations(contents: SheetContents, digest: str) -> Matches:
     candidates = {slug: _list_candidates(slug, contents) for slug in contents.integrations}
     stored = _load_versions(set().union(*candidates.values()))
     matches = Matches()
@@ -77,7 +77,7 @@ def is_read_otherwise(draft: Revision, new: NewIntegration) -> bool:
     return new.has_other_reading and (is_one_unknown or stored_type == new.other_type)
 
 
-def _is_same_row(opposite: Revision, new: NewIntegration, contents: Landscape) -> bool:
+def _is_same_row(opposite: Revision, new: NewIntegration, contents: SheetContents) -> bool:
     if new.opposite_slug in contents.integrations:
         # The other reading joins the two rows.
         return bool(new.other_type)
@@ -101,7 +101,7 @@ def _get_roles(draft: Revision) -> dict[str, str]:
     return {party.get("system"): party.get("role", "") for party in draft.document.get("parties", [])}
 
 
-def _list_candidates(slug: str, contents: Landscape) -> list[str]:
+def _list_candidates(slug: str, contents: SheetContents) -> list[str]:
     if opposite_slug := contents.integrations[slug].opposite_slug:
         return [slug, opposite_slug, _add_number(slug, 2), _add_number(opposite_slug, 2)]
     return [slug, contents.other_spellings.get(slug, slug)]
@@ -117,7 +117,7 @@ def _iter_slugs(slug: str) -> Iterator[str]:
         yield _add_number(slug, number)
 
 
-def _choose_new_slugs(contents: Landscape, matches: Matches, taken: set[str]) -> None:
+def _choose_new_slugs(contents: SheetContents, matches: Matches, taken: set[str]) -> None:
     """Flows come last, so that all other rows keep the slug that follows from their sides."""
     for slug, new in sorted(contents.integrations.items(), key=lambda entry: entry[1].is_named_from_provider):
         if slug not in matches.existing_slugs:

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from registry.design.quantities.plurals import format_count
 from registry.formats.importers.coercion import to_line
-from registry.formats.importers.landscape import Landscape
-from registry.formats.importers.landscape.assignments import (
+from registry.formats.importers.sheets import SheetContents
+from registry.formats.importers.sheets.assignments import (
     CALLER,
     COLUMN,
     ENDED,
@@ -19,7 +19,7 @@ from registry.formats.importers.landscape.assignments import (
     WORDS,
     Question,
 )
-from registry.formats.importers.landscape.model import FilePosition
+from registry.formats.importers.sheets.model import FilePosition
 
 MAX_PLACES = 3
 
@@ -31,7 +31,7 @@ class LeftOut:
     """The key of the question whose answer would change it, or ""."""
 
 
-def list_left_out(contents: Landscape) -> list[LeftOut]:
+def list_left_out(contents: SheetContents) -> list[LeftOut]:
     """Settings come first. Whole columns come last, because a sheet usually has some that no field is meant for."""
     questions = contents.assignments.questions.values()
     return [
@@ -46,7 +46,7 @@ def _list_losses(questions: Iterable[Question]) -> list[LeftOut]:
     return [LeftOut(text, question.key) for question in questions if (text := _describe_loss(question))]
 
 
-def _list_unread_cells(contents: Landscape) -> list[LeftOut]:
+def _list_unread_cells(contents: SheetContents) -> list[LeftOut]:
     places = defaultdict(list)
     for cell in contents.unread_cells:
         places[cell.heading, cell.reason, cell.question].append(cell.place)
@@ -80,7 +80,7 @@ def _describe_loss(question: Question) -> str:
     return ""
 
 
-def list_notes(contents: Landscape, owners: Mapping[str, str | None]) -> list[str]:
+def list_notes(contents: SheetContents, owners: Mapping[str, str | None]) -> list[str]:
     """`owners` has the team of each existing system."""
     notes = [f"{text} ({_format_places(places)})" for text, places in contents.notes.items()]
     slugs = []

@@ -71,7 +71,7 @@ def check_single_sign_on(**_: Any) -> list[checks.CheckMessage]:
 def check_map(**_: Any) -> list[checks.CheckMessage]:
     """Lay out a small map in the same way as the page."""
     # Every process loads this module, and few need the exporters.
-    from registry.formats.exporters.landscape import LayoutError, arrange
+    from registry.formats.exporters.maps import LayoutError, arrange
 
     nodes = [{"id": name, "width": 100, "height": 40} for name in ("a", "b")]
     graph = {"nodes": nodes, "lines": [{"id": "line", "start": "a", "end": "b", "kind": "call"}]}

@@ -17,7 +17,7 @@ from registry.services.audit import past_access
 from registry.services.authoring import revisions
 from registry.services.live import overrides
 from registry.services.notifications import review_notices, sign_requests
-from tests import landscape, letters, states
+from tests import letters, sample_data, states
 from tests.access.sequences.model import Account
 from tests.access.sequences.steps import JSON, OIDC_GROUPS, Steps, load_person
 from tests.api.conftest import make_token_client
@@ -67,9 +67,9 @@ def work(approved, catalog, ann, oncall, settings):
     states.submit(revisions.save(draft, draft.document, by=ann, if_match=draft.etag), by=ann)
     letters.create_paused_redrive(letters.create_source(approved, letters.create_broker(production)), by=oncall)
     service = {"system": catalog.systems["order-service"], "environment": production}
-    oncall.groups.add(landscape.get_group("administrators"))
+    oncall.groups.add(sample_data.get_group("administrators"))
     token, _ = tokens.issue_service(name="orders", **service, by=oncall)
-    oncall.groups.remove(landscape.get_group("administrators"))
+    oncall.groups.remove(sample_data.get_group("administrators"))
     return token
 
 

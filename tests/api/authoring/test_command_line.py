@@ -18,7 +18,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.importing import followed_sources
 from registry.services.importing.description_updates import Selection
-from tests import landscape, states
+from tests import sample_data, states
 from tests.drafts import save_section
 from tests.registry.design.compatibility.sample_apis import describe_call
 from tests.registry.formats.importers.samples import PAYMENTS, edit_payments
@@ -126,7 +126,7 @@ def test_sync_sends_a_folder_and_exit_codes_tell_failures_apart(run, file_host, 
 
 @pytest.fixture
 def colleague(approved):
-    return landscape.create_person("bea", "Bea Brook", group="lead-architects")
+    return sample_data.create_person("bea", "Bea Brook", group="lead-architects")
 
 
 @pytest.mark.slow
@@ -295,7 +295,7 @@ def test_a_file_of_a_draft_knows_the_version_before_it(run, ann, sign):
 
 @pytest.mark.slow
 def test_the_claim_of_the_same_meaning_only_passes_new_words(run, ann, sign):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     columns = [{"name": "side", "description": "1 = debit, 2 = credit"}]
     definition = {"file_pattern": "out.csv", "file_format": "csv", "columns": columns}
     file_contract = {"name": "out", "protocol": "file", "operations": [], "definition": definition}
@@ -313,7 +313,7 @@ def test_the_claim_of_the_same_meaning_only_passes_new_words(run, ann, sign):
 @pytest.mark.slow
 @pytest.mark.parametrize("suffix", [".yaml", ".json"])
 def test_pull_gives_a_file_that_was_written_by_hand_its_base(run, ann, sign, suffix):
-    text = json.dumps(landscape.DOCUMENT) if suffix == ".json" else f"---\n# ours\n{yaml.dump(landscape.DOCUMENT)}"
+    text = json.dumps(sample_data.DOCUMENT) if suffix == ".json" else f"---\n# ours\n{yaml.dump(sample_data.DOCUMENT)}"
     FILE.unlink()
     FILE.with_suffix(suffix).write_text(text)
     assert "unchanged" in run("pull --records --to integrations")

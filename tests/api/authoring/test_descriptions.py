@@ -6,7 +6,7 @@ import pytest
 from django.test import Client
 
 from registry.models import Description, Event, Integration, System
-from tests import landscape
+from tests import sample_data
 from tests.queries import QueryLimit
 from tests.registry.formats.importers.samples import CATALOG, PAYMENTS, build_zip
 
@@ -72,7 +72,7 @@ def test_a_landscape_says_that_a_system_keeps_its_team(catalog, ada, client_for)
 
 @pytest.mark.slow
 def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, client_for):
-    client, files = client_for(ann), {"files": {"a.json": json.dumps(landscape.build_document())}}
+    client, files = client_for(ann), {"files": {"a.json": json.dumps(sample_data.build_document())}}
     with QueryLimit(15):
         assert client.post("/api/v1/plan", files, JSON).json()["items"][0]["state"] == "new"
     with QueryLimit(25):

@@ -13,7 +13,7 @@ from registry.design.rules import check
 from registry.formats.importers.reading import archives
 from registry.models import Integration, Review
 from registry.services.authoring import readiness, revisions
-from tests import landscape
+from tests import sample_data
 from tests.change_sets.steps import submit_alone
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import sign_in, text
@@ -114,7 +114,7 @@ def test_ordinary_text_is_no_key(purpose):
 
 @pytest.mark.slow
 def test_a_record_with_a_key_is_refused_everywhere(draft, ann, client_for):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["overview"]["purpose"] = f"Signed with {make_keys()[11]}."
     assert plan(client_for(ann), document) == [("secret-in-record", "error")]
     draft = revisions.save(draft, document, by=ann, if_match=draft.etag)

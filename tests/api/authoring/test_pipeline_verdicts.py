@@ -7,7 +7,7 @@ import pytest
 from registry.design.diff import judge_records
 from registry.design.record import documents
 from registry.services.authoring import verdicts
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 
 FILES = {"name": "out", "protocol": "file", "consumer": "order-service", "provider": "payment-service"}
@@ -21,7 +21,7 @@ def plan(client, document):
 
 @pytest.fixture
 def document(catalog):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     columns = [{"name": "amount", "description": "In eurros"}]
     definition = {"file_pattern": "out.csv", "file_format": "csv", "columns": columns}
     document["contracts"].append(document["contracts"][0] | FILES | {"operations": [], "definition": definition})

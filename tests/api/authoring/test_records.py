@@ -11,9 +11,9 @@ from registry.services.authoring import integrations, labels, revisions
 from registry.services.review import reviews
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
-from tests.landscape import build_document
 from tests.queries import QueryLimit
 from tests.registry.design.rules.filled_template import FILLED
+from tests.sample_data import build_document
 
 pytestmark = pytest.mark.quick
 

@@ -11,7 +11,7 @@ from registry.design.record import documents
 from registry.formats.importers.reading import archives
 from registry.models import Description
 from registry.services.authoring import revisions
-from tests import landscape
+from tests import sample_data
 from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import sign_in
@@ -308,7 +308,7 @@ def test_a_failed_download_is_no_deleted_description(integration, ann, client_fo
 
 def test_a_colleagues_setting_is_not_removed_with_its_operation(integration, ann, client_for):
     sync(client_for(ann), describe_calls(cats="/cats", dogs="/dogs"))
-    colleague = landscape.create_person("bea", "Bea Brook", group="lead-architects")
+    colleague = sample_data.create_person("bea", "Bea Brook", group="lead-architects")
     save_contract(colleague, policy={"operations": [build_timeout("cats")]})
 
     refusal = client_for(ann).post(SYNC, describe_calls(dogs="/dogs"), content_type="application/octet-stream")

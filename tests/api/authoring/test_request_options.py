@@ -8,10 +8,10 @@ from integration_registry.__main__ import main
 from registry.models import Integration, Review
 from registry.services.accounts import tokens
 from registry.services.authoring import verdicts
-from tests import landscape
+from tests import sample_data
 
 SLUG = "orders-to-payments"
-MOVED = json.dumps(landscape.build_document()).replace("payments.example.com/v1", "payments.example.com/v2")
+MOVED = json.dumps(sample_data.build_document()).replace("payments.example.com/v1", "payments.example.com/v2")
 
 
 @pytest.mark.slow

@@ -4,7 +4,7 @@ import pytest
 
 from registry.models import Review, Revision
 from tests.console.browsing import sign_in, text
-from tests.landscape import build_document
+from tests.sample_data import build_document
 
 JSON = "application/json"
 INTEGRATION = "/api/v1/integrations/orders-to-payments"

@@ -22,8 +22,8 @@ from registry.services.audit.event_names import LABELS
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.drafts import save_section
-from tests.landscape import get_group
 from tests.queries import QueryLimit
+from tests.sample_data import get_group
 
 pytestmark = pytest.mark.quick
 

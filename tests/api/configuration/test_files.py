@@ -14,7 +14,7 @@ from registry.configuration.resources import RESOURCES
 from registry.design.record import SECTIONS
 from registry.models import Event, OutboxMessage, Person, System, Team, Token
 from registry.services.accounts import tokens
-from tests.landscape import build_document, get_group
+from tests.sample_data import build_document, get_group
 
 EXAMPLE = Path(__file__).parents[3] / "docs/examples/company"
 JSON = "application/json"

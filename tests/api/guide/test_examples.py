@@ -12,8 +12,8 @@ from api.guide.contents import index_operations
 from api.openapi import build_description
 from registry.models import Environment, Override, Review, Revision
 from registry.services.accounts import tokens
-from tests.landscape import create_person
 from tests.programs import find_program
+from tests.sample_data import create_person
 
 pytestmark = pytest.mark.programs
 SHOWN_HEADERS = ("ETag", "X-Settings-Key-Id", "X-Settings-Signature")

@@ -16,7 +16,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.live.instances import Counters
-from tests import landscape
+from tests import sample_data
 from tests.alerting.versions import approve
 from tests.api.conftest import ClientFactory
 from tests.console.browsing import sign_in, text
@@ -131,7 +131,7 @@ def test_a_receiver_without_its_secret_gives_a_warning(
 ):
     metric = {"name": "error_rate_percent", "type": "gauge", "condition": "above", "threshold": "5"}
     route = {"condition": "Errors", "channel": "pagerduty", "target": "checkout", "alerts": [metric["name"]]}
-    document = landscape.build_document(monitoring={"metrics": [metric], "alert_routes": [route]})
+    document = sample_data.build_document(monitoring={"metrics": [metric], "alert_routes": [route]})
     approve(document, ann, sign)
     own_route = {"receiver": receiver["name"], "match": {"integration": SLUG}}
     routes = parse_routes({"route": {"receiver": "unrouted", "routes": [own_route]}, "receivers": [receiver]})

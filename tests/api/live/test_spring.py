@@ -14,7 +14,7 @@ from api.live import spring
 from registry.models import Integration, Person, Release
 from registry.services.authoring import integrations
 from registry.services.review import submitting
-from tests import landscape, tools
+from tests import sample_data, tools
 from tests.api.conftest import TokenFactory
 from tests.programs import find_program
 
@@ -47,7 +47,7 @@ def test_system_name_returns_all_its_integrations(service: Client, ann: Person, 
     assert [property_source["name"] for property_source in single["propertySources"]] == [
         "registry:orders-to-payments-production"
     ]
-    second = integrations.create(name="Also", slug="also", document=landscape.build_document(), by=ann)
+    second = integrations.create(name="Also", slug="also", document=sample_data.build_document(), by=ann)
     draft = second.current
     assert draft is not None
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First"))

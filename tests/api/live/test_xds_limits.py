@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from registry.models import Integration
-from tests import landscape
+from tests import sample_data
 from tests.api.conftest import TokenFactory
 from tests.api.live.envoy import run_envoy
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.programs
 @pytest.fixture
 def design_document() -> dict[str, Any]:
     """A document with a provider on this machine that doesn't respond, and a limit of ten calls per second."""
-    document = landscape.build_document()
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     for port, base_url in enumerate(contract["base_urls"], start=1):
         base_url["url"] = f"http://127.0.0.1:{port}"

@@ -12,7 +12,7 @@ from registry.models import Integration, Person
 from registry.services.live import overrides
 from registry.services.monitoring import badges
 from tests.console.browsing import sign_in
-from tests.landscape import Catalog
+from tests.sample_data import Catalog
 
 
 def read(url: str) -> str:

@@ -10,7 +10,7 @@ from registry.models import Integration, TrafficMinute
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, IntegrationReport
 from tests.api.monitoring.scraping import scrape_metrics
-from tests.landscape import Catalog
+from tests.sample_data import Catalog
 
 pytestmark = [pytest.mark.usefixtures("approved"), pytest.mark.slow]
 GAUGE = "registry_integration_circuit_open{contract=payments-api,environment=production,integration=orders-to-payments}"

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Event
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.monitoring.pipeline import API
 from tests.registry.services.monitoring.sample_scenarios import PAID, SCENARIOS
 
@@ -13,7 +13,7 @@ DISMISS = f"{API}/failed-tests/dismiss"
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(testing={"scenarios": SCENARIOS[:1]})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS[:1]})
 
 
 @pytest.fixture

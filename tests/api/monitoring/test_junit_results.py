@@ -13,7 +13,7 @@ from registry.models import ScenarioResult, to_version
 from registry.services.monitoring import junit_reports, scenario_results
 from registry.services.monitoring.branches import Branch
 from registry.support.errors import NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 PASSING = '<testsuite><testcase classname="Café" name="anOrderIsPaid()"/></testsuite>'
@@ -29,7 +29,7 @@ def test_provider_returns_500(number): assert number
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(testing={"scenarios": SCENARIOS})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS})
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ import yaml
 
 from registry.formats.monitoring import RENDERINGS
 from registry.models import Environment, Integration, Person
-from tests import landscape
+from tests import sample_data
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.queries import QueryLimit
@@ -77,7 +77,7 @@ BREAKER = {
 class TestRecordWithAlerts:
     @pytest.fixture
     def design_document(self) -> dict[str, Any]:
-        document = landscape.build_document(monitoring={"metrics": [BREAKER], "alert_routes": ROUTES})
+        document = sample_data.build_document(monitoring={"metrics": [BREAKER], "alert_routes": ROUTES})
         document["contracts"][0]["policy"].setdefault("circuit_breaker", {})["alert_after_seconds"] = 17
         return document
 

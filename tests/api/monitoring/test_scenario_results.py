@@ -9,7 +9,7 @@ from integration_registry.__main__ import main
 
 from registry.models import Integration, Person, Revision, ScenarioResult
 from registry.services.authoring import revisions
-from tests import landscape
+from tests import sample_data
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 from tests.queries import QueryLimit
@@ -20,7 +20,7 @@ ADDRESS = "/api/v1/integrations/orders-to-payments/scenario-results"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return landscape.build_document(testing={"scenarios": SCENARIOS})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS})
 
 
 def post(client: Client, *results: dict[str, Any], **fields: Any) -> Any:

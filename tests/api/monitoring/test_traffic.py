@@ -11,7 +11,7 @@ from registry.models import Integration
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, Counters, IntegrationReport
 from tests.api.monitoring.scraping import scrape_metrics
-from tests.landscape import Catalog
+from tests.sample_data import Catalog
 
 PLACE = "contract=payments-api,environment=production,integration=orders-to-payments"
 

@@ -9,7 +9,7 @@ from django.urls import reverse
 
 from registry.models import Person, Token
 from registry.services.accounts import passwords, tokens
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import markup
 
 
@@ -75,7 +75,7 @@ def test_a_personal_token_is_shown_once(by_ann: Client, ann: Person) -> None:
 
 @pytest.mark.slow
 def test_a_service_token_is_issued_by_administrators_only(
-    client: Client, ann: Person, ada: Person, catalog: landscape.Catalog
+    client: Client, ann: Person, ada: Person, catalog: sample_data.Catalog
 ) -> None:
     form_data = {
         "service-name": "order service in staging",

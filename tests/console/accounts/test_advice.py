@@ -12,7 +12,7 @@ from registry.services import obstacles
 from registry.services.accounts import people, tokens
 from registry.services.review import reviews
 from registry.support import signing
-from tests import landscape
+from tests import sample_data
 from tests.console.accounts.steps import generate_app_code
 from tests.console.browsing import edit, sign_in, text
 from tests.drafts import save_section
@@ -56,7 +56,7 @@ def test_a_missing_approver_is_not_blamed_on_an_author_who_has_signed_and_left(r
         people.set_active(person, is_active=False, by=ada)
     review.refresh_from_db()
     assert "has to add someone who can sign" in obstacles.find(review)
-    landscape.create_person("abe", "Abe Abel", group="approvers")
+    sample_data.create_person("abe", "Abe Abel", group="approvers")
     assert obstacles.find(review) == ""
 
 

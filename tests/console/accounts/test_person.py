@@ -16,7 +16,7 @@ from registry.services.accounts import delegations, holdings, machines, people, 
 from registry.services.accounts.people import Access
 from registry.support.errors import Invalid
 from server.launching.ports import find_free_port
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.api.conftest import make_token_client
 from tests.change_sets.steps import deliver_mails
 from tests.console.browsing import edit, sign_in, text
@@ -61,7 +61,7 @@ def list_shown_kinds(page):
 
 
 def test_an_auditor_reads_and_exports_everything_without_secrets(secrets, ann):
-    client = sign_in(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
+    client = sign_in(sample_data.create_person("audrey", "Audrey Auditor", group="auditors"))
     page = client.get(f"/people/{ann.pk}/")
     expected = {kind.key for kind in (*holdings.RIGHTS, *holdings.POSSESSIONS)} | {"reviews", "redrives"}
     assert list_shown_kinds(page) == expected
@@ -150,7 +150,7 @@ def test_a_machine_is_told_that_its_owner_is_deactivated(ann, ada):
 
 @pytest.mark.parametrize("pauses_later", [False, True])
 def test_a_leavers_paused_redrive_passes_to_those_on_call(approved, catalog, ada, zoe, oncall, pauses_later):
-    leaver = landscape.create_person("lea", "Lea Leaver", group="on-call")
+    leaver = sample_data.create_person("lea", "Lea Leaver", group="on-call")
     job = pause_redrive(approved, catalog, leaver)
     RedriveJob.objects.update(approved_by=zoe, approved_at=timezone.now(), is_question_new=pauses_later)
     people.set_active(leaver, is_active=False, by=ada)

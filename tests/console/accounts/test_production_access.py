@@ -12,7 +12,7 @@ from registry.services.accounts import grants, machines, people, tokens
 from registry.services.accounts.people import Access
 from registry.services.audit import events, integrity
 from registry.services.catalog import entries
-from tests import landscape
+from tests import sample_data
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text
 
@@ -21,11 +21,11 @@ PAGE = "/people/production/"
 
 @pytest.fixture
 def auditor(ada):
-    return sign_in(landscape.create_person("audrey", "Audrey Auditor", group="auditors"))
+    return sign_in(sample_data.create_person("audrey", "Audrey Auditor", group="auditors"))
 
 
 def test_rights_that_have_ended_are_listed_with_their_tokens(auditor, ada):
-    ann = landscape.create_person("ann", "Ann Archer")
+    ann = sample_data.create_person("ann", "Ann Archer")
     tokens.revoke(tokens.issue_personal(name="Before", person=ann, by=ann)[0], by=ann)
     grants.change_group("night", added=["override_settings"], removed=[])
     people.change_access(ann, Access(frozenset({"night"})), by=ada)
@@ -71,7 +71,7 @@ def test_the_log_tells_a_token_from_its_owner(auditor, ada, ann):
 
 
 def test_the_teams_of_an_external_person_and_the_owner_of_a_machine_are_named(auditor, ada, ann, catalog):
-    on_call, eve = frozenset({"on-call"}), landscape.create_person("eve", "Eve Evans")
+    on_call, eve = frozenset({"on-call"}), sample_data.create_person("eve", "Eve Evans")
     for teams in ({"checkout"}, set()):
         people.change_access(eve, Access(on_call, frozenset(teams), is_external=True), by=ada)
     entries.save_team(slug="payments", name="Payments", members=[eve], by=ada)

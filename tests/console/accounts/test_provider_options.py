@@ -15,7 +15,7 @@ from registry.services.accounts import links, people, recovery, tokens
 from registry.services.accounts.people import Access
 from registry.services.operations import deploy_checks
 from registry.support.errors import Conflict
-from tests import landscape
+from tests import sample_data
 from tests.console.accounts.identity_provider import (
     GROUPS,
     SIGN,
@@ -138,7 +138,7 @@ def test_groups_never_remove_the_last_administrator(provider, settings, group):
 
 def test_machine_account_cannot_remove_the_last_administrator(ada):
     machine = Person.objects.create(username="pipeline", password="!", is_machine=True, owner=ada)
-    machine.groups.add(landscape.get_group("administrators"))
+    machine.groups.add(sample_data.get_group("administrators"))
     with pytest.raises(Conflict, match="last administrator"):
         people.set_active(ada, is_active=False, by=machine)
     with pytest.raises(Conflict, match="last administrator"):

@@ -18,7 +18,7 @@ from registry.services.accounts.people import Access
 from registry.services.review import reviews, threads
 from server.config.single_sign_on import parse_group_mapping
 from server.places import PROJECT
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.change_sets import steps as change_sets
 from tests.console.accounts.identity_provider import (
     GROUPS,
@@ -48,7 +48,7 @@ def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catal
     earlier_events = list_person_events()
     assert is_signed_in(sign_in_with_sso())
     assert get_access() == [["approvers"], ["payments"], ["payments"], False]
-    Person.objects.get(username="sam").groups.add(landscape.get_group("architects"))
+    Person.objects.get(username="sam").groups.add(sample_data.get_group("architects"))
     provider.knows("s-1", preferred_username="renamed", groups="guests")
     assert is_signed_in(sign_in_with_sso())
     assert get_access() == [["architects"], ["checkout"], [], True]
@@ -188,7 +188,7 @@ def test_the_last_signer_resolves_own_points_after_the_visit_to_the_provider(pro
 
 def test_an_author_submits_and_signs_with_one_visit_to_the_provider(provider, draft):
     client = sign_in_with_sso()
-    Person.objects.get(username="sam").groups.add(landscape.get_group("lead-architects"))
+    Person.objects.get(username="sam").groups.add(sample_data.get_group("lead-architects"))
     submit_url = "/integrations/orders-to-payments/submit/"
     leaving = client.post(submit_url, form(client.get(submit_url), "submit") | {"change_note": "First"}, follow=True)
     client.get(sign_in_at_provider(get_redirect_url(leaving)), follow=True)
@@ -197,7 +197,7 @@ def test_an_author_submits_and_signs_with_one_visit_to_the_provider(provider, dr
 
 def test_a_setting_is_changed_only_after_the_visit_to_the_provider(provider, approved):
     client = sign_in_with_sso()
-    Person.objects.get(username="sam").groups.add(landscape.get_group("lead-architects"))
+    Person.objects.get(username="sam").groups.add(sample_data.get_group("lead-architects"))
     url = "/integrations/orders-to-payments/live/change/?environment=production"
     leaving = client.post(url, form(client.get(url)) | {"change_note": "Faster", "timeouts.connect_ms": "321"})
     assert approved.revisions.count() == 1
@@ -276,7 +276,7 @@ def test_one_new_sign_in_confirms_a_change_set(approved, provider, ann, action):
     client = sign_in_with_sso()
     sam = Person.objects.get(username="sam")
     if action == "submit":
-        sam.groups.add(landscape.get_group("lead-architects"))
+        sam.groups.add(sample_data.get_group("lead-architects"))
         change_set = change_sets.start(sam)
     else:
         change_set = change_sets.start(ann)

@@ -12,7 +12,7 @@ from registry.services import outbox
 from registry.services.accounts import grants, machines, passwords
 from registry.services.accounts.people import Access
 from registry.support.errors import NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.console.accounts.steps import NEW_PASSWORD, NEW_PASSWORD_FORM, is_signed_in
 from tests.console.browsing import edit, sign_in, text
 
@@ -39,7 +39,7 @@ def test_a_correction_tells_both_addresses_and_keeps_the_history(root, ann):
     outbox.deliver()
     told = [message.to[0] for message in mail.outbox if "<baker@example.com>" in message.body]
     assert told == ["ann@example.com", "baker@example.com"]
-    namesake = landscape.create_person("ann", "Ann Other")
+    namesake = sample_data.create_person("ann", "Ann Other")
     assert "No changes are logged" in text(client.get(f"/people/{namesake.pk}/"))
 
 

@@ -17,8 +17,8 @@ from registry.services.live import overrides
 from registry.services.notifications import webhooks
 from tests import letters
 from tests.console.browsing import sign_in, text
-from tests.landscape import Catalog
 from tests.queries import QueryLimit
+from tests.sample_data import Catalog
 
 pytestmark = pytest.mark.quick
 

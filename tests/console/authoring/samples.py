@@ -8,7 +8,7 @@ from django.urls import reverse
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
-from tests import landscape
+from tests import sample_data
 from tests.states import shared_fixture
 
 PROTO = """syntax = "proto3";
@@ -41,7 +41,7 @@ Signs = Callable[..., None]
 def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> Integration:
     """An integration with 1.1 in force, whose first review round was withdrawn after ann had signed."""
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document(sla={"rto": "PT1H"})
+    document = sample_data.build_document(sla={"rto": "PT1H"})
     draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
     first = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="An RTO")
     sign(first, "author")

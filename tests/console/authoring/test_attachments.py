@@ -8,7 +8,7 @@ from registry.formats.evidence import check
 from registry.models import AttachedFile, Integration, Membership, Review
 from registry.services.authoring import attachments, integrations
 from registry.support import signing
-from tests import landscape, states
+from tests import sample_data, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
 from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import resubmit, upload_file
@@ -103,7 +103,7 @@ def test_the_evidence_contains_attachments_and_notices_a_replaced_one(draft, ann
 
 
 def test_external_users_only_get_the_files_of_their_own_integrations(draft, ann, catalog):
-    erik = landscape.create_person("erik", "Erik Extern")
+    erik = sample_data.create_person("erik", "Erik Extern")
     erik.is_external = True
     erik.save()
     Membership.objects.create(person=erik, team=catalog.teams["checkout"])

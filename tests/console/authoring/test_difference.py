@@ -8,7 +8,7 @@ from django.test import Client
 from registry.models import Integration, Person, Review, Revision
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import text
 from tests.console.document.blocks import parse, read_text
 from tests.drafts import save_section
@@ -22,7 +22,7 @@ DIFF = f"{BASE}/diff/"
 def drafted(approved: Integration, ann: Person) -> Revision:
     """A draft 1.1 that renames the contract, adds retries and rewords the purpose."""
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["overview"]["purpose"] = "Take the customer's money twice when an order is placed."
     document["contracts"][0]["name"] = "payments"
     document["contracts"][0]["policy"]["retry"]["max_retries"] = 5
@@ -71,7 +71,7 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
 
 
 def test_formatting_only_difference_is_shown(approved: Integration, ann: Person, by_ann: Client) -> None:
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["operations"][0]["request_example"] = '{"a": 1, "b": 2}'
     other_integration = integrations.create(name="Other", slug="other", document=document, by=ann)
     assert other_integration.current

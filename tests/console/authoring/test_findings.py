@@ -12,7 +12,7 @@ from registry.design.rules import CROSS_RULES, RULES
 from registry.models import Integration, Person, Review
 from registry.services.authoring import integrations, lifecycle, surveys
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import markup, text
 from tests.console.marks import read_rows
 
@@ -30,7 +30,7 @@ def by_ann(client: Client, ann: Person) -> Client:
 @pytest.fixture
 def pair(integration: Integration, ann: Person) -> Integration:
     """The shop calls orders with up to five attempts. Like "Orders to payments", this integration is a draft."""
-    document = landscape.build_document()
+    document = sample_data.build_document()
     contract, parties = document["contracts"][0], document["parties"]
     contract |= {"name": "orders-api", "consumer": "shop", "provider": "order-service"}
     contract["policy"]["retry"]["max_retries"] = 4
@@ -71,7 +71,7 @@ def test_findings_page_has_empty_states_before_and_after_first_survey(by_ann: Cl
     assert "Design conflicts: none are known. " in text(by_ann.get(FINDINGS))
 
 
-def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landscape.Catalog, ann: Person) -> None:
+def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: sample_data.Catalog, ann: Person) -> None:
     for number in range(104):
         topic = {"name": f"topic-{number // 2}", "broker": "kafka", "partitions": 1 + number % 2}
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", document={"topics": [topic]}, by=ann)

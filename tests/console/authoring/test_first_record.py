@@ -10,7 +10,7 @@ from django.test import Client
 
 from registry.models import Person, Review, Revision, System
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import insert_usual
 
@@ -74,7 +74,7 @@ def test_an_openapi_file_is_submitted_in_four_screens_with_nothing_typed_twice(d
     set_up = {"name": "Acme", "own_name": "Ada Adams", "environments": "Test, Production", "review_mode": review_mode}
     walk.browser.post("/set-up/", set_up)
     if review_mode != "alone":
-        landscape.create_person("cora", "Cora Lind", group="approvers")
+        sample_data.create_person("cora", "Cora Lind", group="approvers")
 
     walk.open("/integrations/new/")
     walk.send(ANSWERS | provider | {"file": SimpleUploadedFile("payments.yaml", PAYMENTS)}, form_id="begin")

@@ -8,7 +8,7 @@ from registry.models import Environment, Integration, Person, Review, Revision
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.authoring.samples import Signs
 from tests.console.authoring.samples import second as second
 from tests.console.browsing import form, sign_in, text
@@ -94,7 +94,7 @@ def test_the_open_review_is_on_top_with_who_still_has_to_sign(review: Review, by
 
 def test_a_breaking_draft_is_marked(approved: Integration, ann: Person, by_ann: Client) -> None:
     draft = revisions.start_draft(approved, by=ann)
-    revisions.save(draft, landscape.build_document(contracts=[]), by=ann, if_match=draft.etag)
+    revisions.save(draft, sample_data.build_document(contracts=[]), by=ann, if_match=draft.etag)
     page = text(by_ann.get(HISTORY))
     assert "1.1 is a draft Compare with 1.0 Started by Ann Archer Saved just now 1 change Breaking" in page
 
@@ -111,7 +111,7 @@ def test_history_query_count_is_constant(second: Integration, ann: Person, by_an
         by_ann.get(HISTORY)
     for number in range(3):
         draft = revisions.start_draft(Integration.objects.get(pk=second.pk), by=ann)
-        document = landscape.build_document(sla={"rto": f"PT{number + 5}H"})
+        document = sample_data.build_document(sla={"rto": f"PT{number + 5}H"})
         draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
         sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note=f"{number}"))
     with limit:
@@ -133,7 +133,7 @@ def test_restore_creates_a_draft_and_opens_it(second: Integration, by_ann: Clien
     response = by_ann.post(f"{RESTORE}?from=1.0", form(page), follow=True)
     assert response.redirect_chain == [(DESIGN, 302)]
     assert "Restored from 1.0: service levels. This is draft 1.3." in text(response)
-    assert Integration.objects.get(pk=second.pk).current.document == landscape.build_document()  # type: ignore[union-attr]
+    assert Integration.objects.get(pk=second.pk).current.document == sample_data.build_document()  # type: ignore[union-attr]
 
 
 def test_restore_does_not_overwrite_concurrent_edits(second: Integration, ann: Person, by_ann: Client) -> None:
@@ -150,7 +150,7 @@ def test_restore_does_not_overwrite_concurrent_edits(second: Integration, ann: P
     assert Revision.objects.get(pk=draft.pk).document["overview"] == {"purpose": "Written meanwhile."}
     response = by_ann.post(f"{RESTORE}?from=1.0", form(conflict) | {"section": ["sla"]})
     assert response.status_code == 302
-    assert Revision.objects.get(pk=draft.pk).document == landscape.build_document(
+    assert Revision.objects.get(pk=draft.pk).document == sample_data.build_document(
         overview={"purpose": "Written meanwhile."}
     )
 

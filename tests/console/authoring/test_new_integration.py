@@ -7,7 +7,7 @@ from django.test import Client
 from model_bakery.utils import seq
 
 from registry.models import Integration, Person
-from tests import landscape
+from tests import sample_data
 from tests.console import browsing
 from tests.console.browsing import markup, sign_in
 from tests.queries import QueryLimit
@@ -40,7 +40,7 @@ def test_copy_source_is_a_text_field_with_many_integrations(
     browser: Client, integration: Integration, ann: Person
 ) -> None:
     assert '<option value="orders-to-payments">' in markup(browser.get("/integrations/new/"))
-    landscape.create_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
+    sample_data.create_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
     page = markup(browser.get("/integrations/new/?copy=orders-to-payments"))
     assert '<option value="orders-to-payments"' not in page
     assert '<input type="text" name="copy" value="orders-to-payments"' in page

@@ -9,7 +9,7 @@ from pytest_django import Settings
 
 from console.authoring import presence
 from registry.models import Integration, Person, Review, Revision
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT
 from tests.queries import QueryLimit
@@ -29,7 +29,7 @@ def browser(client: Client, ann: Person, integration: Integration) -> Client:
 @pytest.fixture
 def ben(db: None) -> Person:
     """Another architect."""
-    return landscape.create_person("ben", "Ben Osei", group="lead-architects")
+    return sample_data.create_person("ben", "Ben Osei", group="lead-architects")
 
 
 def poll_presence(browser: Client, section: str) -> dict[str, Any]:

@@ -10,7 +10,7 @@ from registry.models import Integration, Person, to_version
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import ReportedResult
-from tests import landscape
+from tests import sample_data
 from tests.console.authoring.samples import get_document_page
 from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
@@ -19,7 +19,7 @@ RUN = "https://ci.example.com/run?a=1&b=2"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return landscape.build_document(testing={"scenarios": SCENARIOS})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS})
 
 
 def list_result_html(client: Client, by: Person, query: str = "") -> list[str]:

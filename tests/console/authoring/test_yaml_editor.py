@@ -7,7 +7,7 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, Review, Revision
-from tests import landscape
+from tests import sample_data
 from tests.console import browsing
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import SCRIPT, parse, read_text
@@ -29,7 +29,7 @@ def browser(client: Client, ann: Person, integration: Integration) -> Client:
 @pytest.fixture
 def ben(db: None) -> Person:
     """Another architect."""
-    return landscape.create_person("ben", "Ben Osei", group="lead-architects")
+    return sample_data.create_person("ben", "Ben Osei", group="lead-architects")
 
 
 def read_form(page: Any) -> dict[str, str]:

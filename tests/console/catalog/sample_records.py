@@ -3,7 +3,7 @@
 from typing import Any
 
 from registry.services.authoring import integrations
-from tests import landscape
+from tests import sample_data
 
 EVENTS = {
     "overview": {"criticality": "high"},
@@ -15,7 +15,7 @@ EVENTS = {
 
 def create_call(consumer, provider, by):
     """Create a draft whose call makes four attempts. Each system has a team with its own name."""
-    document = landscape.build_document()
+    document = sample_data.build_document()
     contract = document["contracts"][0]
     contract.update(consumer=consumer, provider=provider)
     contract["policy"]["retry"]["max_retries"] = 3

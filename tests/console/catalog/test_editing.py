@@ -14,7 +14,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console import browsing, marks
 from tests.console.browsing import text
 from tests.drafts import save_section
@@ -27,7 +27,7 @@ def by_ada(client: Client, ada: Person) -> Client:
     return client
 
 
-def test_an_administrator_adds_a_system(by_ada: Client, catalog: landscape.Catalog) -> None:
+def test_an_administrator_adds_a_system(by_ada: Client, catalog: sample_data.Catalog) -> None:
     form_data = {"name": "Ledger", "slug": "ledger", "description": "Books.", "team": "payments"}
     response = by_ada.post(reverse("system-new"), form_data)
     assert response["Location"] == reverse("system", args=["ledger"])
@@ -35,7 +35,7 @@ def test_an_administrator_adds_a_system(by_ada: Client, catalog: landscape.Catal
     assert (system.name, system.description, system.team) == ("Ledger", "Books.", catalog.teams["payments"])
 
 
-def test_team_field_switches_from_menu_to_text_with_many_teams(by_ada: Client, catalog: landscape.Catalog) -> None:
+def test_team_field_switches_from_menu_to_text_with_many_teams(by_ada: Client, catalog: sample_data.Catalog) -> None:
     edit = reverse("system-edit", args=["order-service"])
     assert '<option value="checkout" selected>' in by_ada.get(edit).content.decode()
     Team.objects.bulk_create(Team(slug=f"team-{number}", name=f"Team {number}") for number in range(200))
@@ -51,7 +51,7 @@ def test_team_field_switches_from_menu_to_text_with_many_teams(by_ada: Client, c
 
 
 def test_an_administrator_changes_a_team_but_not_its_short_name(
-    by_ada: Client, catalog: landscape.Catalog, cora: Person, paul: Person
+    by_ada: Client, catalog: sample_data.Catalog, cora: Person, paul: Person
 ) -> None:
     form_data = {"name": "Checkout and basket", "slug": "other", "leads": [str(paul.pk)], "members": [str(cora.pk)]}
     response = browsing.edit(by_ada, reverse("team-edit", args=["checkout"]), form_data)
@@ -103,7 +103,7 @@ def test_an_odd_short_name_is_refused_beside_the_field(by_ada: Client, slug: str
 
 
 def test_architect_can_add_but_not_edit_systems(
-    client: Client, ann: Person, mallory: Person, catalog: landscape.Catalog
+    client: Client, ann: Person, mallory: Person, catalog: sample_data.Catalog
 ) -> None:
     client.force_login(ann)
     assert client.post(reverse("system-new"), {"name": "Ledger", "slug": "ledger"}).status_code == 302
@@ -151,7 +151,7 @@ def by_ann(client: Client, ann: Person) -> Client:
 
 
 def test_system_page_shows_both_roles_topics_events_and_tokens(
-    by_ann: Client, approved: Integration, ann: Person, ada: Person, catalog: landscape.Catalog
+    by_ann: Client, approved: Integration, ann: Person, ada: Person, catalog: sample_data.Catalog
 ) -> None:
     topic = {"name": "orders.events", "producer": "payment-service", "consumer_groups": ["order-service.x"]}
     event = {"name": "a.B", "type": "com.a.b", "published_by": "payment-service", "consumed_by": ["order-service"]}
@@ -228,7 +228,7 @@ def test_environment_page_shows_current_releases(
 @pytest.mark.slow
 def test_catalog_page_query_counts_are_constant(by_ann: Client, approved: Integration, ann: Person) -> None:
     for number in range(30):
-        document = landscape.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}
+        document = sample_data.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}
         integrations.create(name=f"Number {number}", slug=f"n-{number}", document=document, by=ann)
     for name, slug, max_queries in (("system", "order-service", 21), ("team", "checkout", 15)):
         with QueryLimit(max_queries):

@@ -80,14 +80,14 @@ def test_a_record_does_not_disagree_with_its_older_version(approve_in_staging, a
         ("neighborhoods.MAX_BOXES", SYSTEM, "Show 1 more"),
         ("neighborhoods.MAX_VERSIONS", SYSTEM, "Not all integrations are shown."),
         ("neighborhoods.MAX_VERSIONS", "/teams/payments/", "Not all integrations are shown."),
-        ("landscape_teams.MAX_TEAMS", "/landscape/", "Not all teams are shown."),
-        ("landscape_map.MAX_LISTED", "/landscape/", "Not all lines are shown."),
+        ("map_teams.MAX_TEAMS", "/landscape/", "Not all teams are shown."),
+        ("map_views.MAX_LISTED", "/landscape/", "Not all lines are shown."),
     ],
 )
 def test_a_limit_is_named_and_keeps_what_fails(approved, ann, monkeypatch, limit, url, sentence):
     create_call("app", "payment-service", ann)
     report_minutes((200, 100, "closed"))
-    monkeypatch.setattr("console.catalog.landscape_map.MAX_DRAWN_SYSTEMS", 1)
+    monkeypatch.setattr("console.catalog.map_views.MAX_DRAWN_SYSTEMS", 1)
     monkeypatch.setattr(f"console.catalog.{limit}", 1)
     browser = sign_in(ann)
     page = text(browser.get(url))
@@ -100,11 +100,11 @@ def test_a_limit_is_named_and_keeps_what_fails(approved, ann, monkeypatch, limit
 def test_the_map_and_its_export_say_what_they_lack(approved, ann, monkeypatch, limit, query):
     create_call("app", "payment-service", ann)
     for name in ("MAX_DRAWN_SYSTEMS", "MAX_AGREEMENTS"):
-        monkeypatch.setattr(f"console.catalog.landscape_map.{name}", 1)
+        monkeypatch.setattr(f"console.catalog.map_views.{name}", 1)
     browser = sign_in(ann)
     export = browser.get("/landscape/mermaid/", query).text
     assert (export.count("-->"), "Incomplete" in export) == (2, False)
     cache.clear()
-    monkeypatch.setattr(f"registry.models.landscape.{limit}", 1)
+    monkeypatch.setattr(f"registry.models.map_rows.{limit}", 1)
     assert "\n%% Incomplete" in browser.get("/landscape/mermaid/", query).text
     assert "too many dependencies" in text(browser.get("/landscape/", query))

@@ -6,7 +6,7 @@ from django.urls import reverse
 
 from registry.models import Integration, Person
 from registry.services.authoring import integrations, lifecycle, revisions
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import text
 from tests.console.catalog.sample_records import PLACED, SCHEMA, build_event, build_record, build_topic
 from tests.drafts import save_section
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.quick
 
 
 @pytest.fixture
-def shared(catalog: landscape.Catalog, ann: Person) -> list[Integration]:
+def shared(catalog: sample_data.Catalog, ann: Person) -> list[Integration]:
     """Two integrations that use one topic but disagree on its partitions and schema, and a third one that
     is retired.
     """

@@ -16,7 +16,7 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, RedriveJob, Team
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.console.browsing import form, sign_in, text
 
 
@@ -90,7 +90,7 @@ class Queue:
 
 @pytest.fixture
 def queue(catalog, ada):
-    ada.groups.add(landscape.get_group("on-call"))
+    ada.groups.add(sample_data.get_group("on-call"))
     Environment.objects.update(second_person="never")
     queue = Queue(ada)
     yield queue

@@ -11,7 +11,7 @@ from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import HIDDEN
 from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
-from tests import database, landscape, letters
+from tests import database, letters, sample_data
 from tests.console.browsing import markup, sign_in, text
 from tests.console.dead_letters.queues import select
 from tests.queries import QueryLimit
@@ -150,7 +150,7 @@ def test_edit_can_start_from_the_original_message(letter: DeadLetter, oncall: Pe
 
 
 def test_concurrent_edit_shows_a_conflict_and_loses_nothing(letter: DeadLetter, oncall: Person, ops: Person) -> None:
-    ops.groups.add(landscape.get_group("on-call"))
+    ops.groups.add(sample_data.get_group("on-call"))
     client, address = sign_in(ops), reverse("letter-edit", args=[letter.pk])
     edit_page = client.get(address)
     edit_letter(letter, oncall)
@@ -348,7 +348,7 @@ def test_letter_history_describes_each_state_change(source: DeadLetterSource, on
 
 
 DASHBOARD = "https://grafana.example.com/d/orders"
-TRACED = landscape.build_document(monitoring={"tracing": {"tool": "Tempo", "dashboard_url": DASHBOARD}})
+TRACED = sample_data.build_document(monitoring={"tracing": {"tool": "Tempo", "dashboard_url": DASHBOARD}})
 
 
 @pytest.mark.slow

@@ -17,7 +17,7 @@ from registry.dead_letters.redrives import jobs
 from registry.inbox import announcing
 from registry.models import Broker, DeadLetter, Environment, InboxWatch, Notice, RedriveItem, RedriveJob
 from registry.services.monitoring.disruptions import announcing as disruptions
-from tests import background, landscape, letters
+from tests import background, letters, sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 
@@ -121,7 +121,7 @@ def design_document(topic):
 
 @pytest.fixture
 def stream(approved, topic, ada):
-    ada.groups.add(landscape.get_group("on-call"))
+    ada.groups.add(sample_data.get_group("on-call"))
     Environment.objects.update(second_person="never")
     stream = Stream(approved, topic, ada)
     yield stream

@@ -11,7 +11,7 @@ from django.urls import reverse
 
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person
 from registry.services.authoring import integrations
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.console.browsing import edit, form, sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives import redriving
@@ -29,7 +29,7 @@ def design_document() -> dict[str, Any]:
 
 
 @pytest.fixture
-def production(catalog: landscape.Catalog) -> Environment:
+def production(catalog: sample_data.Catalog) -> Environment:
     return catalog.environments["production"]
 
 
@@ -243,8 +243,8 @@ def test_non_lead_cannot_define_or_change_sources(approved: Integration, broker:
     assert source.mode == "counts"
 
 
-def test_source_form_explains_a_design_without_topics(catalog: landscape.Catalog, ada: Person, ann: Person) -> None:
-    integrations.create(name="Bare", slug="bare", document=landscape.build_document(), by=ann)
+def test_source_form_explains_a_design_without_topics(catalog: sample_data.Catalog, ada: Person, ann: Person) -> None:
+    integrations.create(name="Bare", slug="bare", document=sample_data.build_document(), by=ann)
     client = sign_in(ada)
     assert "The approved design has no topics" in text(client.get(reverse("source-new", args=["bare"])))
     assert "once a design is approved" in text(client.get(reverse("integration-dead-letters", args=["bare"])))

@@ -12,7 +12,7 @@ from registry.models import DraftEdit
 from registry.services.authoring import corrections, revisions
 from registry.services.operations import clean_up
 from registry.services.review import threads
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text
 
@@ -26,7 +26,7 @@ def mine(draft, ann):
 
 @pytest.fixture
 def theirs(draft):
-    return Window(sign_in(landscape.create_person("ben", "Ben Osei", group="lead-architects")))
+    return Window(sign_in(sample_data.create_person("ben", "Ben Osei", group="lead-architects")))
 
 
 def save_whole(change, by):

@@ -7,7 +7,7 @@ from django.db import transaction
 
 from registry.delivery.document import compile_settings
 from registry.services.authoring import revisions
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock, Window, load_revision, load_root, store
 
@@ -26,7 +26,7 @@ SERVED_NAMES = {
 @pytest.fixture
 def design_document():
     topic = {"name": "bikes", "kind": "topic", "key": "id", "dead_letter": "bikes.dlq"}
-    document = landscape.build_document(topics=[topic], ordering=[{"topic": "bikes", "guarantee": "strict"}])
+    document = sample_data.build_document(topics=[topic], ordering=[{"topic": "bikes", "guarantee": "strict"}])
     contract = document["contracts"][0]
     contract["policy"]["retry"] = {"max_retries": 3, "strategy": "explicit", "delays_ms": [1_000, 5_000, 25_000]}
     contract["policy"]["environments"] = [{"environment": "staging", "retry": {"max_retries": 2}}]

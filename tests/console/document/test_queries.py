@@ -6,7 +6,7 @@ from model_bakery import baker
 from registry.models import System, Team
 from registry.services.authoring import integrations
 from registry.services.review import submitting, threads
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock
 from tests.queries import QueryLimit
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 
 
 def create_draft(row_count, author, reviewer):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     contract = document["contracts"][0]
     names = [f"row-{row_count}-{number}" for number in range(row_count)]
     for name in names:

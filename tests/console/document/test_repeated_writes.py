@@ -14,7 +14,7 @@ from registry.design.record import documents
 from registry.models import Comment
 from registry.services.authoring import revisions
 from registry.services.review import proposals
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import SLUG, Window, load_revision, run_command
 
@@ -25,7 +25,7 @@ NO, NATURE, HEADER = "No", "Yes, by its nature", "Yes, with the header X-Once"
 
 @pytest.fixture
 def design_document():
-    document = landscape.build_document()
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     del contract["idempotency_header"]
     contract["operations"] = [{"name": "list-payments", "method": "GET", "path": "/payments"}]

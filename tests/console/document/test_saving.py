@@ -9,7 +9,7 @@ from registry.design import rules
 from registry.models import Event
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import (
     DESIGN,
@@ -29,7 +29,7 @@ OPERATION = f"{CONTRACT}.operations[create-payment]"
 
 @pytest.fixture
 def ben(draft):
-    return landscape.create_person("ben", "Ben Osei", group="lead-architects")
+    return sample_data.create_person("ben", "Ben Osei", group="lead-architects")
 
 
 def load_contract():

@@ -10,7 +10,7 @@ from registry.document.blocks.listing import build_tree
 from registry.document.document_view import DocumentView
 from registry.document.inputs import typed_values
 from registry.models import System
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock, PlainForm, load_revision, read_text, run_command
 from tests.drafts import save_section
@@ -21,7 +21,9 @@ OPERATION = f"{CONTRACT}.operations[create-payment]"
 
 
 def type_into(address, typed):
-    record = documents.parse(landscape.build_document(topics=[{"name": "a"}], monitoring={"metrics": [{"name": "a"}]}))
+    record = documents.parse(
+        sample_data.build_document(topics=[{"name": "a"}], monitoring={"metrics": [{"name": "a"}]})
+    )
     node = build_tree(record).descend(address)
     typed_values.read_text(node, typed, DocumentView(record).names)
     return node

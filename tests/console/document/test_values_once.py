@@ -6,7 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.models import ScenarioResult
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, parse, read_text, store
 from tests.registry.services.monitoring.pipeline import Pipeline
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(testing={"scenarios": SCENARIOS}, sla={"availability_percent": "99.95"})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS}, sla={"availability_percent": "99.95"})
 
 
 def read_block(person, address):

@@ -14,7 +14,7 @@ from registry.dead_letters import waiting_sources as services
 from registry.models import DeadLetter, Environment, Integration, Person, Review, Revision, Thread
 from registry.services.authoring import integrations
 from registry.services.review import approvals, reviews, submitting, threads
-from tests import background, landscape, letters
+from tests import background, letters, sample_data
 from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -71,7 +71,7 @@ def test_thread_waits_for_the_author_then_for_the_asker(
 def test_reply_by_any_coauthor_clears_the_thread_for_all_authors(
     draft: Revision, ann: Person, zoe: Person, cora: Person
 ) -> None:
-    zoe.groups.add(landscape.get_group("lead-architects"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
     draft = save_section(draft, "sla", {"rto": "PT2H"}, by=zoe, if_match=draft.etag)
     thread = threads.open_thread(draft, path="sla", text="Is this so?", by=cora)
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, zoe)] == [1, 1]

@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.services.live.instances import Counters
 from registry.services.monitoring import sampling
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.marks import read, read_figures
 from tests.reporting import SLUG, send_report
@@ -66,7 +66,7 @@ class Service:
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(sla=LEVELS)
+    return sample_data.build_document(sla=LEVELS)
 
 
 @pytest.fixture

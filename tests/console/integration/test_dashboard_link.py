@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Person
-from tests import landscape
+from tests import sample_data
 from tests.alerting import versions
 from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG
@@ -14,7 +14,7 @@ LINK = 'href="https://grafana.example.com/d/{}?from=1&amp;to=2" rel="noreferrer"
 
 def build_document(name):
     tracing = {"tool": "Grafana", "dashboard_url": f"https://grafana.example.com/d/{name}?from=1&to=2"}
-    return landscape.build_document(monitoring={"tracing": tracing})
+    return sample_data.build_document(monitoring={"tracing": tracing})
 
 
 @pytest.fixture
@@ -32,12 +32,12 @@ def test_each_environment_has_the_dashboard_of_its_version(approved, ann, sign):
 
 
 def test_a_version_without_a_dashboard_has_no_link(approved, ann, sign):
-    versions.approve(landscape.build_document(monitoring={"tracing": {"tool": "Grafana"}}), ann, sign)
+    versions.approve(sample_data.build_document(monitoring={"tracing": {"tool": "Grafana"}}), ann, sign)
     assert "Dashboard" not in text(sign_in(ann).get(PAGE))
 
 
 def test_external_people_only_get_the_link_of_their_own_integrations(approved, cora):
-    stranger = landscape.create_person("sam", "Sam Stone")
+    stranger = sample_data.create_person("sam", "Sam Stone")
     Person.objects.filter(pk__in=(cora.pk, stranger.pk)).update(is_external=True)
     assert LINK.format("first") in sign_in(cora).get(PAGE).text
     assert sign_in(stranger).get(PAGE).status_code == 404

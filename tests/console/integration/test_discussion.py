@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry.models import ApprovalRule, Comment, Person, Review, Revision, Role, SignOff, Thread, Visit
 from registry.services.accounts import delegations
 from registry.services.review import approvals, reviews, submitting, threads
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import markup, sign_in
 from tests.console.document.blocks import parse
 from tests.drafts import save_section
@@ -217,7 +217,7 @@ def test_review_page_names_the_person_a_delegate_signs_for(review: Review, cora:
 
 
 def test_the_fields_under_discussion_can_be_linked_to(by_cora: Client, review: Review) -> None:
-    html = get_html(by_cora.get(f"{REVIEW_URL}?on={landscape.DOCUMENT['contracts'][0]['name']}", follow=True))
+    html = get_html(by_cora.get(f"{REVIEW_URL}?on={sample_data.DOCUMENT['contracts'][0]['name']}", follow=True))
     assert "Comment" in html
     html = get_html(by_cora.get(REVIEW_URL, {"on": RETRIES}, follow=True))
     assert '<option value="contracts.~0.policy.retry.max_retries" selected>' in html

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.integration.calling_service import OVERVIEW
 from tests.console.integration.calling_service import design_document as design_document
@@ -109,7 +109,7 @@ class TestWithoutSignedLevels:
 
     @pytest.fixture
     def design_document(self):
-        return landscape.build_document(sla={})
+        return sample_data.build_document(sla={})
 
     @pytest.mark.parametrize(
         ("outcomes", "badge"),
@@ -144,7 +144,7 @@ class TestWithoutSignedLevels:
 class TestTwoContracts:
     @pytest.fixture
     def design_document(self, protocol):
-        document = landscape.build_document(sla={})
+        document = sample_data.build_document(sla={})
         second = document["contracts"][0] | {"name": "refunds", "protocol": protocol}
         if protocol == "websocket":
             second |= {"operations": [], "errors": [], "policy": {}, "definition": {"frames": [{"name": "refund"}]}}

@@ -14,7 +14,7 @@ from registry.models import Environment, HealthPoint, System
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import sampling
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_figures, select
 from tests.queries import QueryLimit
@@ -27,7 +27,7 @@ pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.quick]
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(sla={"availability_percent": 99.9, "latency_p99_ms": 800})
+    return sample_data.build_document(sla={"availability_percent": 99.9, "latency_p99_ms": 800})
 
 
 @pytest.fixture

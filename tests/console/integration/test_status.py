@@ -2,7 +2,7 @@
 
 from django.utils.html import strip_tags
 
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import markup, sign_in
 from tests.registry.services.review.signing_steps import submit
 
@@ -20,5 +20,5 @@ def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):
     check("0.1 in review", "In review")
     sign(review)
     check("Production · 1.0", "Live")
-    submit(ann, overview=landscape.DOCUMENT["overview"] | {"purpose": "Pay for orders."})
+    submit(ann, overview=sample_data.DOCUMENT["overview"] | {"purpose": "Pay for orders."})
     check("1.1 in review", "In review")

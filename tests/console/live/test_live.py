@@ -17,7 +17,7 @@ from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 from registry.services.monitoring.promises import storing
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.marks import read
 from tests.queries import QueryLimit
@@ -31,7 +31,7 @@ LIVE = f"/integrations/{SLUG}/live/"
 
 
 @pytest.fixture
-def send_report(approved: Integration, catalog: landscape.Catalog) -> Any:
+def send_report(approved: Integration, catalog: sample_data.Catalog) -> Any:
     """`send_report("one", release=1)` reports an instance in production, at the present time or `ago`."""
 
     def report(name: str, ago: timedelta = timedelta(), features: str = "", **fields: Any) -> None:
@@ -138,7 +138,7 @@ def test_board_query_count_is_constant(send_report: Any, ann: Person) -> None:
 
 
 def test_an_override_is_marked_at_its_values_and_ended_beside_them(
-    approved: Integration, catalog: landscape.Catalog, oncall: Person
+    approved: Integration, catalog: sample_data.Catalog, oncall: Person
 ) -> None:
     client = sign_in(oncall)
     assert "overridden, was" not in text(client.get(LIVE))
@@ -317,7 +317,9 @@ def test_a_release_is_checked_before_it_is_made(approved: Integration, ann: Pers
     assert "Version 1.1 is not approved." in page
 
 
-def test_an_expiry_is_credited_to_no_person(approved: Integration, catalog: landscape.Catalog, oncall: Person) -> None:
+def test_an_expiry_is_credited_to_no_person(
+    approved: Integration, catalog: sample_data.Catalog, oncall: Person
+) -> None:
     client, changes_url = sign_in(oncall), f"/integrations/{SLUG}/changes/"
     production = catalog.environments["production"]
     overrides.end(overrides.begin(approved, production, patch=PATCH, reason="Down", by=oncall), by=oncall)

@@ -4,7 +4,7 @@ import pytest
 
 from registry.models import Release, Review
 from registry.services.live import overrides
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def design_document():
-    document = landscape.build_document()
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     contract["policy"]["operations"] = [{"operation": "create-payment", "retry": {"max_retries": 1}}]
     document["contracts"].append(contract | {"name": "refunds-api"})

@@ -11,7 +11,7 @@ from integration_registry import OfflineRegistry
 
 from registry.models import Override, Release
 from registry.services.accounts import tokens
-from tests import landscape
+from tests import sample_data
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text
 
@@ -60,7 +60,7 @@ def provider():
 
 @pytest.fixture
 def design_document():
-    document = landscape.build_document()
+    document = sample_data.build_document()
     policy = document["contracts"][0]["policy"]
     policy["retry"]["attempt_timeout_ms"] = 500
     policy["timeouts"] |= {"connect_ms": 400, "read_ms": 500}

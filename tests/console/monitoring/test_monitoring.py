@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
 from tests.console.browsing import sign_in, text
-from tests.landscape import Catalog
+from tests.sample_data import Catalog
 
 pytestmark = pytest.mark.quick
 

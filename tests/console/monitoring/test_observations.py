@@ -6,7 +6,7 @@ from registry.models import Integration, Membership, NameRule, Observation, Revi
 from registry.services.authoring import corrections, revisions
 from registry.services.monitoring.observations import comparing, name_rules
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import OpenBlock
 from tests.queries import QueryLimit
@@ -112,7 +112,7 @@ def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, 
 
 @pytest.mark.slow
 def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
-    ada.groups.add(landscape.get_group("lead-architects"))
+    ada.groups.add(sample_data.get_group("lead-architects"))
     posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
     assert "looks mistyped. Write Payments," in text(sign_in(ada).post("/observations/decide/", posted, follow=True))
     page = sign_in(ada).post("/observations/decide/", posted | {"consumer_team": "Batch jobs"}, follow=True)
@@ -205,7 +205,7 @@ def test_the_api_lists_by_traffic(observed, ann):
 
 @pytest.mark.slow
 def test_external_people_only_see_their_own(observed, catalog):
-    erik = landscape.create_person("erik", "Erik Extern", group="architects")
+    erik = sample_data.create_person("erik", "Erik Extern", group="architects")
     erik.is_external = True
     erik.save()
     assert sign_in(erik).get("/api/v1/observations").json()["items"] == []

@@ -4,7 +4,7 @@ from registry.models import Notice, Person
 from registry.services.authoring import revisions
 from registry.services.notifications import mentions
 from registry.services.review import pending, reviews, threads
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import markup, sign_in
 from tests.console.review.rounds import REVIEW, submit_again
 
@@ -22,8 +22,8 @@ MENTIONS = {
 
 
 def test_a_mention_names_exactly_one_person(ann):
-    landscape.create_person("ann.lee", "Ann Lee")
-    landscape.create_person("eva@example.com", "Éva O'Neil")
+    sample_data.create_person("ann.lee", "Ann Lee")
+    sample_data.create_person("eva@example.com", "Éva O'Neil")
     assert {comment: {person.username for person in mentions.find_people(comment)} for comment in MENTIONS} == MENTIONS
 
 

@@ -11,7 +11,7 @@ from registry.models import LeftOutCalls, Notice
 from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters
 from registry.services.monitoring import paging, sampling
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.marks import read, read_figures, select
 from tests.reporting import SLUG, send_report
@@ -158,7 +158,7 @@ def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99)
 class TestPaging:
     @pytest.fixture
     def design_document(self, channel):
-        document = landscape.build_document(sla={"availability_percent": 99.9}, topology={"alert_system": "Pager"})
+        document = sample_data.build_document(sla={"availability_percent": 99.9}, topology={"alert_system": "Pager"})
         document["monitoring"] = {"alert_routes": [{"condition": "all", "channel": channel, "target": "checkout"}]}
         return document
 

@@ -14,7 +14,7 @@ from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters
-from tests import landscape, states
+from tests import sample_data, states
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_rows
 from tests.console.problems.firing import create_alert
@@ -103,7 +103,7 @@ def test_the_webhook_keeps_the_figure_of_five_minutes(cora, break_provider):
 def onward_release(approved, catalog, ada, ann, paul, sign):
     """The provider has just changed its own calls to a bank, in a record that the caller's team has no part in."""
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], by=ada)
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0] |= {"consumer": "payment-service", "provider": "bank"}
     for party, system in zip(document["parties"], ("payment-service", "bank"), strict=True):
         party |= {"system": system, "team": "payments"}

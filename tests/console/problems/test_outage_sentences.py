@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.models import Override, Release
 from registry.services.gates import release_checks
 from registry.services.live.instances import Breaker, Counters
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.reporting import SLUG, send_report
@@ -164,7 +164,7 @@ def test_a_wait_that_is_not_longer_is_refused(approved, oncall, seconds, reason)
 class TestOperations:
     @pytest.fixture
     def design_document(self):
-        document = landscape.build_document()
+        document = sample_data.build_document()
         contract = document["contracts"][0]
         read = {"method": "GET", "responses": [{"status": 200}]}
         contract["operations"] = [read | {"name": name, "path": f"/{name}"} for name in ("ping", "export")]

@@ -11,7 +11,7 @@ from registry.delivery.reports import LATENCY_BUCKETS_MS, Counters, WholeCalls
 from registry.design.record.durations import format_ms
 from registry.models import Organisation, Override, Release
 from registry.services.live import overrides
-from tests import landscape, states
+from tests import sample_data, states
 from tests.console.browsing import form, sign_in, text
 from tests.reporting import SLUG, send_report
 
@@ -88,7 +88,7 @@ def design_document():
         "provider": "payment-service",
         "idempotent_by_nature": True,
     }
-    return landscape.build_document(
+    return sample_data.build_document(
         contracts=[contract | {"name": name, "policy": POLICIES[name]} for name in POLICIES]
     )
 

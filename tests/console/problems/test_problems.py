@@ -9,7 +9,7 @@ from registry.models import Environment, InstanceReport, Release
 from registry.services.live import overrides
 from registry.services.live.instances import Refusal
 from registry.services.monitoring.promises import storing
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_rows, select
 from tests.console.problems.firing import create_alert
@@ -164,7 +164,7 @@ def test_the_number_of_queries_is_constant(approved, oncall):
 def test_external_people_only_see_their_own_problems(approved):
     report_minutes((100, 0, "open"))
     send_report("b", release=None)
-    erik = landscape.create_person("erik", "Erik Extern", group="on-call")
+    erik = sample_data.create_person("erik", "Erik Extern", group="on-call")
     erik.is_external = True
     erik.save()
     assert list_rows(erik) == list_cards(erik) == []

@@ -6,7 +6,7 @@ from django.utils import timezone
 from registry.models import Alert, Observation, Person
 from registry.services.live import overrides
 from registry.services.monitoring.promises import storing
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, select
 from tests.console.problems.firing import create_alert
@@ -58,7 +58,7 @@ def test_each_count_is_the_length_of_its_list(troubles, mallory):
 
 def test_external_people_only_get_counts_of_what_they_can_list(troubles, approved, cora):
     report_minutes((100, 0, "open"), environment="staging")
-    stranger = landscape.create_person("sam", "Sam Stone")
+    stranger = sample_data.create_person("sam", "Sam Stone")
     Person.objects.filter(pk__in=(cora.pk, stranger.pk)).update(is_external=True)
     assert read_counts(cora) == count_lists(cora) and read_counts(cora)["alerts"] == 2
     assert read_counts(stranger) == {"alerts": 0, "differences": 0, "tidy": 0}

@@ -6,7 +6,7 @@ from console.set_up.forms import RulesForm
 from registry.models import Organisation, Review
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import edit, form, sign_in, text
 from tests.registry.services.review.rewording import build_record_with_warnings, reword, save
 
@@ -65,7 +65,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
 
 
 def test_someone_who_works_alone_is_asked_for_no_reason(draft, ada, ann):
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)
     save(draft, build_record_with_warnings(), ann)
     assert "Must fix, or justify" in text(sign_in(ann).get(SUBMIT))

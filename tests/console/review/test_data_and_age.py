@@ -12,7 +12,7 @@ from registry.services.catalog import entries
 from registry.services.review import approvals, reviews
 from registry.services.set_up import organisation
 from registry.support.errors import NotAllowed
-from tests import landscape, states
+from tests import sample_data, states
 from tests.console.browsing import form, sign_in, text
 
 CONFIRM = "/integrations/orders-to-payments/confirm/"
@@ -20,14 +20,14 @@ CONFIRM = "/integrations/orders-to-payments/confirm/"
 
 @pytest.fixture
 def design_document():
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["classification"] = "personal"
     return document
 
 
 @pytest.fixture
 def petra(catalog, ada):
-    person = landscape.create_person("petra", "Petra Pohl")
+    person = sample_data.create_person("petra", "Petra Pohl")
     entries.save_team(slug="privacy", name="Privacy", is_privacy=True, members=[person], by=ada)
     return person
 

@@ -10,7 +10,7 @@ from registry.models import Environment, Event, Integration, Notice, Organisatio
 from registry.services.authoring import lifecycle
 from registry.services.live import overrides
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, markup, sign_in, text
 from tests.console.review.rounds import REVIEW
 from tests.registry.services.review.signing_steps import submit
@@ -40,7 +40,7 @@ def test_the_invited_person_can_sign_the_missing_role(review, ada, zoe, username
 
 
 def test_an_approver_is_invited_before_submitting(draft, ann, zoe):
-    ann.groups.add(landscape.get_group("administrators"))
+    ann.groups.add(sample_data.get_group("administrators"))
     zoe.groups.clear()
     newcomer = invite_from("/integrations/orders-to-payments/submit/", sign_in(ann))
     assert newcomer.groups.get().name == "approvers"
@@ -74,8 +74,8 @@ def test_only_someone_alone_reviews_their_override_and_retires_a_critical_integr
     Organisation.objects.update_or_create(
         id=1, defaults={"requires_completeness": False, "requires_second_person": is_strict}
     )
-    sign(submit(ann, overview=landscape.DOCUMENT["overview"] | {"criticality": "critical"}))
-    ann.groups.add(landscape.get_group(group), landscape.get_group("on-call"))
+    sign(submit(ann, overview=sample_data.DOCUMENT["overview"] | {"criticality": "critical"}))
+    ann.groups.add(sample_data.get_group(group), sample_data.get_group("on-call"))
     organisation.change(name="", review_mode=mode, by=ada)
     integration, production = Integration.objects.get(), Environment.objects.get(slug="production")
     patch = {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}

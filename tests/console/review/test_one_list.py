@@ -14,7 +14,7 @@ from registry.document.comparing.change_list import list_changes
 from registry.document.document_view import DocumentView
 from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import load_revision, parse, read_text
 from tests.record_fields import list_cases
@@ -156,7 +156,7 @@ def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(a
 
 
 def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     policy = document["contracts"][0]["policy"]
     policy["timeouts"] = {"read_ms": 1000, "total_ms": 9000}
     policy["environments"] = [{"environment": "staging", "retry": {"max_retries": 0}}]
@@ -171,7 +171,7 @@ def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora
 
 
 def test_without_stated_retries_no_worst_case_is_claimed(draft, ann, cora):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     del document["contracts"][0]["policy"]
     submit(document, ann)
     page = parse(sign_in(cora).get(REVIEW).content)

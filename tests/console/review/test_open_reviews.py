@@ -8,7 +8,7 @@ from django.db.models import F
 from registry.models import Event, Notice, Nudge, Person, Review
 from registry.services.authoring import integrations
 from registry.services.review import reviews
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
@@ -33,7 +33,7 @@ def test_the_list_names_the_people_in_whose_inbox_each_review_is(review, sign, a
     with limit:
         assert "Provider team lead: Paul" in text(browser.get("/reviews/"))
     for slug, editor in (("second", ann), ("third", zoe)):
-        integration = integrations.create(name=slug, slug=slug, document=landscape.build_document(), by=editor)
+        integration = integrations.create(name=slug, slug=slug, document=sample_data.build_document(), by=editor)
         steps.submit_alone(integration.current, ann)
     with limit:
         page = browser.get("/reviews/")

@@ -10,7 +10,7 @@ from registry.models import Comment, Notice, PendingComment, Person, Review, Rev
 from registry.services.authoring import integrations
 from registry.services.review import proposals, reviews, submitting, threads
 from registry.support.errors import Conflict, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import markup, read_fragment_form, sign_in, text
 from tests.drafts import save_section
 
@@ -62,7 +62,7 @@ def test_invalid_pending_comment_blocks_sending_and_keeps_all(review: Review, co
     post_pending_comment(client, text="", value="1")
     reviews.withdraw(review, by=ann, reason="Shorter")
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-    contracts = landscape.build_document()["contracts"]
+    contracts = sample_data.build_document()["contracts"]
     contracts[0]["policy"]["retry"] |= {"max_retries": 1}
     save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     response = client.post(COMMENTS, follow=True)
@@ -90,9 +90,9 @@ def test_a_viewed_section_stays_ticked_until_it_changes(review: Review, cora: Pe
 
 
 def test_signing_links_to_the_next_review_to_sign(
-    review: Review, ann: Person, cora: Person, sign: landscape.Signs
+    review: Review, ann: Person, cora: Person, sign: sample_data.Signs
 ) -> None:
-    other = integrations.create(name="Other", slug="other", document=landscape.build_document(), by=ann)
+    other = integrations.create(name="Other", slug="other", document=sample_data.build_document(), by=ann)
     assert other.current is not None
     submitting.submit(other.current, by=ann, if_match=other.current.etag, change_note="Other")
     client = sign_in(cora)

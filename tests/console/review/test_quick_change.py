@@ -11,7 +11,7 @@ from registry.models import Environment, Event, Integration, Override, Person, R
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.services.live.live_steps import approve_next
@@ -121,7 +121,7 @@ def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Pe
 
 
 def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Person, ada: Person) -> None:
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
     client = sign_in(ann)
     assert client.post(CHANGE, fill(client, {"retry.max_retries": "1"})).status_code == 302
@@ -185,7 +185,7 @@ def test_nothing_is_added_to_a_draft_that_renamed_the_contract(approved: Integra
 
 
 def test_beside_a_draft_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
-    ann.groups.add(landscape.get_group("on-call"))
+    ann.groups.add(sample_data.get_group("on-call"))
     client, override = sign_in(ann), f"{LIVE}override/?environment=production"
     revisions.start_draft(approved, by=ann)
     assert "Override for now" in text(client.get(CHANGE))

@@ -12,7 +12,7 @@ from django.test import Client
 from registry.models import Integration, Person, Release, Review, Revision, SignOff
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
-from tests import drafts, landscape
+from tests import drafts, sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
 
@@ -75,7 +75,7 @@ def test_errors_lead_to_their_field_and_stop_submission(draft: Revision, ann: Pe
 @pytest.fixture
 def with_a_warning(draft: Revision, ann: Person) -> Revision:
     """The draft with an intended warning: a contract of low criticality without authentication."""
-    contracts = landscape.build_document()["contracts"]
+    contracts = sample_data.build_document()["contracts"]
     contracts[0]["authentication"] = {}
     return save_section(draft, "contracts", contracts, by=ann)
 
@@ -240,7 +240,7 @@ def test_older_rounds_stay_visible_with_their_void_signatures(
 def test_an_ended_round_shows_the_reviewed_version(review: Review, draft: Revision, ann: Person, sign: Signs) -> None:
     sign(review, "author")
     reviews.withdraw(review, by=ann, reason="Again, better")
-    save_section(draft, "overview", landscape.build_document()["overview"] | {"purpose": "Something else."}, by=ann)
+    save_section(draft, "overview", sample_data.build_document()["overview"] | {"purpose": "Something else."}, by=ann)
     browser = sign_in(ann)
     assert "Take the customer's money once" in text(browser.get(REVIEW))
     page = browser.get(f"{BASE}/?revision={review.version}")
@@ -270,7 +270,7 @@ def test_new_round_shows_void_signatures_and_reason_to_sign_again(
 
 def test_changes_are_shown_against_the_revision_in_force(approved: Integration, ann: Person, cora: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
-    contracts = landscape.build_document()["contracts"]
+    contracts = sample_data.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 1
     draft = save_section(draft, "contracts", contracts, by=ann)
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="One retry less")
@@ -284,11 +284,11 @@ def test_changes_are_shown_against_the_revision_in_force(approved: Integration, 
 def test_submit_and_review_pages_show_effects_on_other_integrations(
     approved: Integration, ann: Person, cora: Person
 ) -> None:
-    shop = landscape.build_document()
+    shop = sample_data.build_document()
     shop["parties"][0]["system"], shop["parties"][1]["system"] = "shop", "order-service"
     shop["contracts"][0] |= {"name": "orders-api", "consumer": "shop", "provider": "order-service"}
     integrations.create(name="Shop to orders", slug="shop-to-orders", document=shop, by=ann)
-    contracts = landscape.build_document()["contracts"]
+    contracts = sample_data.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 1
     save_section(revisions.start_draft(approved, by=ann), "contracts", contracts, by=ann)
     effect = (
@@ -311,7 +311,7 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
 
 @pytest.mark.slow
 def test_submit_shows_a_change_with_what_it_makes_worse(approved: Integration, ann: Person) -> None:
-    contracts = landscape.build_document()["contracts"]
+    contracts = sample_data.build_document()["contracts"]
     contracts[0]["policy"]["retry"]["max_retries"] = 4
     save_section(revisions.start_draft(approved, by=ann), "contracts", contracts, by=ann)
     change = text(sign_in(ann).get(SUBMIT)).partition("Worse")[2]

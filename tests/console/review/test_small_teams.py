@@ -14,7 +14,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.review import reviews
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.registry.services.review.signing_steps import submit
 
@@ -60,7 +60,7 @@ def test_a_missing_address_in_production_is_said_before_the_first_approval(draft
 def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, ada):
     browser = sign_in(ann)
     fields = form(browser.get(SUBMIT), "submit") | {"change_note": "First", "password": "ann"}
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
     browser.post(SUBMIT, fields, follow=True)
     assert not SignOff.objects.exists()
@@ -68,7 +68,7 @@ def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, a
 
 @pytest.mark.slow
 def test_justifications_of_the_last_review_are_filled_in(draft, ann):
-    parties = [party | {"team": "checkout"} for party in landscape.DOCUMENT["parties"]]
+    parties = [party | {"team": "checkout"} for party in sample_data.DOCUMENT["parties"]]
     reviews.withdraw(submit(ann, parties=parties), by=ann, reason="Typo")
     page = sign_in(ann).get(SUBMIT)
     assert [answer.strip() for name, answer in form(page, "submit").items() if name.startswith("why:")] == ["Agreed."]
@@ -77,7 +77,7 @@ def test_justifications_of_the_last_review_are_filled_in(draft, ann):
 
 @pytest.mark.slow
 def test_a_justification_follows_a_renamed_contract_but_not_to_a_new_one(draft, ann):
-    [contract] = landscape.build_document()["contracts"]
+    [contract] = sample_data.build_document()["contracts"]
     contract["authentication"]["header"] = "X-Token"
     reviews.withdraw(submit(ann, contracts=[contract]), by=ann, reason="Wrong name")
     contracts = [contract | {"name": "refunds", "expected_requests_per_minute": 1}, contract | {"name": "billing"}]
@@ -118,7 +118,7 @@ def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, iv
 
 @pytest.mark.slow
 def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft, ann, ada, client, tmp_path):
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
     browser = sign_in(ann)
     assert "Version 1.0 is approved" in text(send_submit_form(browser, password="ann"))

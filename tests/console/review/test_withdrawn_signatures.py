@@ -14,7 +14,7 @@ from registry.services import coverage
 from registry.services.review import evidence, reviews, verification
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.review.rounds import REVIEW, submit_again
 from tests.registry.services.review.signing_steps import submit
@@ -36,7 +36,7 @@ def describe_waiting(review):
 
 
 def move_to_one_team(author):
-    return submit(author, parties=[party | {"team": "checkout"} for party in landscape.DOCUMENT["parties"]])
+    return submit(author, parties=[party | {"team": "checkout"} for party in sample_data.DOCUMENT["parties"]])
 
 
 @pytest.mark.parametrize("role", FIVE_ROLES)

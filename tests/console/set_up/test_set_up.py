@@ -22,7 +22,7 @@ from registry.models import (
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
-from tests import database, landscape, letters, telemetry
+from tests import database, letters, sample_data, telemetry
 from tests.console.accounts.steps import invite
 from tests.console.browsing import edit, sign_in, text
 from tests.queries import QueryLimit
@@ -105,7 +105,7 @@ def test_an_existing_installation_is_not_asked_to_set_up(catalog, ada):
 
 def test_the_set_up_list_is_for_administrators_and_can_be_hidden(set_up):
     assert "Invite people Give them roles" in text(set_up.get("/"))
-    colleague = sign_in(landscape.create_person("bob", "Bob Brown"))
+    colleague = sign_in(sample_data.create_person("bob", "Bob Brown"))
     assert "Done: Invite people" in text(set_up.get("/"))
     assert "Set up Acme" not in text(colleague.get("/"))
     assert colleague.post("/set-up/hide/").status_code == 403
@@ -248,7 +248,7 @@ def test_a_refusal_marks_one_field_and_adds_nothing_to_the_catalog(catalog, ann,
 
 
 def test_an_external_user_cannot_take_over_a_system_that_they_cannot_see(catalog):
-    contractor = landscape.create_person("erik", "Erik Ek", group="architects")
+    contractor = sample_data.create_person("erik", "Erik Ek", group="architects")
     Person.objects.filter(pk=contractor.pk).update(is_external=True)
     contractor.memberships.create(team=catalog.teams["checkout"])
     sides = {"consumer": "order-service", "provider": "payment-service", "is_external": "on", "start": "rest"}

@@ -6,13 +6,13 @@ People recognize an item by its tag: a value that nobody changes. A target is a 
 from collections import Counter
 from dataclasses import dataclass, field
 
-from tests import landscape
+from tests import sample_data
 
 TAG_FIELDS = {"contracts.0.errors": "notes", "events": "source"}
 
 
 def build_document():
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["errors"] = [
         {"status": str(400 + number), "code": f"E{number}", "action": "fix_request", "notes": f"row-{number}"}
         for number in range(5)

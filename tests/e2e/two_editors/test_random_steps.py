@@ -15,7 +15,7 @@ from registry.design.record import documents
 from registry.services.audit import integrity
 from registry.services.authoring import draft_history, integrations
 from registry.services.review import threads
-from tests import landscape
+from tests import sample_data
 from tests.e2e.conftest import WatchedContext, give_session
 from tests.e2e.two_editors.model import Deletion, Input, Insertion, Model, Paragraph, build_document, read_values
 from tests.e2e.two_editors.person import EYES, SUGGESTED, Person
@@ -32,7 +32,7 @@ def test_nothing_is_lost_or_misplaced(first_seed, browser, live_server, transact
     pages = {}
     with ExitStack() as stack:
         for name in ("ann", "ben"):
-            author = landscape.create_person(name, name.title(), group="lead-architects")
+            author = sample_data.create_person(name, name.title(), group="lead-architects")
             options = {"base_url": live_server.url, "permissions": ["clipboard-read", "clipboard-write"]}
             context = stack.enter_context(WatchedContext(browser, **options))
             context.add_init_script(BAD_LINE + EYES)

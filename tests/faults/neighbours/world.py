@@ -34,7 +34,7 @@ from registry.services.live import pact_status
 from registry.support import sealing
 from server.launching.processes import spawn, stop
 from server.supervise import PROCESSES
-from tests import landscape, letters, states
+from tests import letters, sample_data, states
 from tests.faults.neighbours.servers import EMPTY_PROMETHEUS_ANSWER, Server, answer_http, answer_smtp
 
 BROKER_URLS = {
@@ -108,7 +108,7 @@ class World:
         self.contract = contract["name"]
         fixtures = states.build("approved", document)
         self.integration, self.ann = fixtures["approved"], fixtures["ann"]
-        self.ops = landscape.create_person("ops", "Oskar Ott", group="on-call")
+        self.ops = sample_data.create_person("ops", "Oskar Ott", group="on-call")
         self.production, self.staging = (fixtures["catalog"].environments[slug] for slug in ("production", "staging"))
         self._add_webhook(self.receiver, "review.reminded")
         self.source = letters.create_source(

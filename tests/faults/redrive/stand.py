@@ -104,14 +104,14 @@ def seed_registry(topics: Sequence[str] = (TOPIC,)) -> None:
     """Create users, and an approved design whose topics allow redrives."""
     from registry.services.authoring import integrations, revisions
     from registry.services.review import submitting
-    from tests import landscape
+    from tests import sample_data
 
-    people = {name: landscape.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
-    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
-    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
-    zoe = landscape.create_person("zoe", "Zoe Zimmer", group="approvers")
-    landscape.create_person("ops", "Otto Ops", group="on-call")
-    landscape.create_catalog(by=ada, **people)
+    people = {name: sample_data.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
+    ada = sample_data.create_person("ada", "Ada Adams", group="administrators")
+    ann = sample_data.create_person("ann", "Ann Archer", group="lead-architects")
+    zoe = sample_data.create_person("zoe", "Zoe Zimmer", group="approvers")
+    sample_data.create_person("ops", "Otto Ops", group="on-call")
+    sample_data.create_catalog(by=ada, **people)
     roles = {"author": ann, "consumer_lead": people["cora"], "provider_lead": people["paul"], "platform": people["ivy"]}
     integration = integrations.create(name="Orders", slug="orders-to-payments", document=build_document(topics), by=ann)
     assert integration.current
@@ -119,7 +119,7 @@ def seed_registry(topics: Sequence[str] = (TOPIC,)) -> None:
     review = submitting.submit(
         integration.current, by=ann, if_match=integration.current.etag, change_note="First", justifications=reasons
     )
-    landscape.make_signer({**roles, "approver": zoe})(review)
+    sample_data.make_signer({**roles, "approver": zoe})(review)
 
 
 def create_source(world: World, policy: str, name: str) -> int:
@@ -164,10 +164,10 @@ def build_document(topics: Sequence[str]) -> dict[str, object]:
     """Return the tests' document with topics that are ordered by order ID, and with limits that don't slow
     the trial.
     """
-    from tests import landscape
+    from tests import sample_data
 
     topic_defaults = {"kind": "topic", "retention": "P7D", "key": "orderId", "producer": "order-service"}
-    document = landscape.build_document(
+    document = sample_data.build_document(
         topics=[{"name": topic, "consumer_groups": ["payers"], **topic_defaults} for topic in topics],
         ordering=[{"topic": topic, "guarantee": "strict"} for topic in topics],
         deduplication={"strategy": "processed_events", "window": "P14D"},

@@ -11,8 +11,8 @@ from django.db import connection
 from registry.dead_letters import actions, ledger, second_person
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
 from tests import letters as factories
+from tests import sample_data
 from tests.letters import count_imbalance, set_second_person_limit
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
@@ -91,7 +91,7 @@ def test_discarding_critical_letters_requires_two_people(
 ) -> None:
     Integration.objects.update(criticality="critical")
     factories.get_integration(source).refresh_from_db()
-    cora.groups.add(landscape.get_group("on-call"))
+    cora.groups.add(sample_data.get_group("on-call"))
     letter = factories.create_letter(source)
     with pytest.raises(Conflict, match="Discarding these messages requires two people: Orders to payments is critical"):
         actions.discard(source, [letter.pk], reason="Test orders", by=ops_on_call)
@@ -106,7 +106,7 @@ def test_two_person_discard_threshold_counts_across_batches(
     source: DeadLetterSource, ops_on_call: Person, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_second_person_limit(source, 3)
-    cora.groups.add(landscape.get_group("on-call"))
+    cora.groups.add(sample_data.get_group("on-call"))
     keys = [factories.create_letter(source).pk for _ in range(8)]
     assert actions.discard(source, keys[:2], reason="Test orders", by=ops_on_call) == 2
     with pytest.raises(

@@ -8,8 +8,8 @@ import pytest
 from registry.dead_letters import actions, bulk_actions, edits
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
 from tests import letters as letters
+from tests import sample_data
 from tests.letters import count_imbalance, set_second_person_limit
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
@@ -32,7 +32,7 @@ def source(approved: Integration, ops_on_call: Person) -> DeadLetterSource:
 
 @pytest.fixture
 def second(cora: Person) -> Person:
-    cora.groups.add(landscape.get_group("on-call"))
+    cora.groups.add(sample_data.get_group("on-call"))
     return cora
 
 

@@ -18,7 +18,7 @@ from registry.dead_letters.content.personal_fields import list_personal_fields
 from registry.design.record import DesignRecord
 from registry.models import Broker, Environment, Event, MessageSchema
 from registry.support.errors import Invalid
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.console.browsing import sign_in, text
 from tests.on_call import ops_on_call  # noqa: F401
 from tests.registry.dead_letters.sample_order import ORDER, ORDER_FIELDS
@@ -142,7 +142,7 @@ def test_references_are_fetched_from_each_kind_of_registry(source, file_host, ba
 def test_another_schema_registry_starts_without_the_old_schemas(source, file_host, body, ivy):
     file_host.files = answer_for(body, ORDER_AVRO)
     letter, broker = collect(source, body), source.broker
-    ivy.groups.add(landscape.get_group("administrators"))
+    ivy.groups.add(sample_data.get_group("administrators"))
     fields = {name: getattr(broker, name) for name in ("slug", "environment", "kind", "url")}
     with pytest.raises(Invalid, match="schema_registry_url"):
         connections.save(**fields, schema_registry_url="https://user:secret@example.com", broker=broker, by=ivy)

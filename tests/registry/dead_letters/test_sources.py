@@ -17,7 +17,7 @@ from registry.dead_letters.second_person import explain_for_redrive
 from registry.dead_letters.sources import Mode
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Event, Integration, Person
 from registry.support.errors import Invalid, NotAllowed
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.registry.services.live.live_steps import approve_next
 
 
@@ -27,7 +27,7 @@ def design_document() -> dict[str, Any]:
 
 
 @pytest.fixture
-def production(catalog: landscape.Catalog) -> Environment:
+def production(catalog: sample_data.Catalog) -> Environment:
     return catalog.environments["production"]
 
 

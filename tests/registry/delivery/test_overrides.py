@@ -12,9 +12,9 @@ from registry.design.record.documents import parse, to_canonical_bytes
 from registry.design.record.findings import InvalidRecord, Severity
 from registry.design.record.policy import LIVE_PARTS, Policy
 from registry.design.rules import check
-from tests import landscape
+from tests import sample_data
 
-RECORD = parse(landscape.build_document())
+RECORD = parse(sample_data.build_document())
 VALUES = st.one_of(
     st.none(),
     st.booleans(),

@@ -7,7 +7,7 @@ from registry.design.change_sets.edits import DoesNotFit, apply_edits
 from registry.design.change_sets.summaries import Line, Summary, find_largest_group, summarize
 from registry.design.diff import Verdict, judge_records
 from registry.design.record import DesignRecord, addresses, documents
-from tests import landscape
+from tests import sample_data
 from tests.record_fields import list_cases
 
 MOVE = Line("URL", "https://old", "https://new", "payments")
@@ -42,7 +42,7 @@ def test_every_field_is_copied():
 
 
 def test_a_timeout_fits_another_provider_but_a_url_does_not():
-    before = documents.parse(landscape.DOCUMENT)
+    before = documents.parse(sample_data.DOCUMENT)
     other = addresses.replace(before, "contracts.0.provider", "bank")
     slower = addresses.replace(before, "contracts.0.policy.timeouts.total_ms", 12_000)
     assert apply_edits(other, copy_change(before, slower, other).edits).contracts[0].policy.timeouts.total_ms == 12_000
@@ -59,7 +59,7 @@ def test_another_old_value_is_another_change_and_a_tie_ticks_nothing():
 def test_own_names_of_contracts_and_operations_make_no_difference():
     summaries = []
     for name in ("pay", "charge"):
-        before = addresses.replace(documents.parse(landscape.DOCUMENT), "contracts.0.name", name)
+        before = addresses.replace(documents.parse(sample_data.DOCUMENT), "contracts.0.name", name)
         before = addresses.replace(before, "contracts.0.operations.0.name", name)
         after = addresses.replace(before, "contracts.0.operations.0.deprecation.sunset", "2031-03-31")
         after = addresses.replace(after, "contracts.0.base_urls.2.url", "https://new/v2")

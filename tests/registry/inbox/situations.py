@@ -12,7 +12,7 @@ from registry.services.accounts import people
 from registry.services.catalog import entries
 from registry.services.live import overrides, releases
 from registry.services.review import reviews, threads
-from tests import background, landscape, letters, reporting
+from tests import background, letters, reporting, sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
 from tests.change_sets.sample_changes import move_url
@@ -49,7 +49,7 @@ def sign(approved, ann):
 
 
 def sign_change_set(approved, ann, ada):
-    bea = landscape.create_person("bea", "Bea Bell")
+    bea = sample_data.create_person("bea", "Bea Bell")
     team = entries.save_team(slug="billing", name="Billing", contact="billing@example.com", leads=[bea], by=ada)
     entries.save_system(slug="bank", name="Bank", team=team, by=ada)
     steps.start(ann, system="payment-service", successor="bank")

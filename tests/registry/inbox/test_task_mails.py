@@ -21,7 +21,7 @@ from registry.services.accounts import delegations, passwords
 from registry.services.authoring import lifecycle
 from registry.services.review import invitations, reminders
 from registry.services.review.invitations import Position
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.awkward.visitor import parse_page
 from tests.change_sets import steps
 from tests.console.browsing import sign_in
@@ -34,7 +34,7 @@ pytestmark = pytest.mark.quick
 def olga(approved, ada, empty_cache):
     """An on-call engineer. The outbox is emptied, so that tests only see later mails."""
     OutboxMessage.objects.all().delete()
-    return landscape.create_person("olga", "Olga Ott", group="on-call")
+    return sample_data.create_person("olga", "Olga Ott", group="on-call")
 
 
 def arrange(kind, request):
@@ -67,7 +67,7 @@ def press(person, mail, label, **typed):
 
 def add_stand_in(person):
     """Return someone new with the same roles and teams, however they got them."""
-    stand_in = landscape.create_person(f"new-{person}", "Nina New")
+    stand_in = sample_data.create_person(f"new-{person}", "Nina New")
     stand_in.groups.set(person.groups.all())
     for membership in person.memberships.all():
         stand_in.memberships.create(team=membership.team, is_lead=membership.is_lead)

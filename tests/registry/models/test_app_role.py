@@ -8,7 +8,7 @@ from registry.dead_letters import restore_detection
 from registry.models import Event, Integration, Person
 from registry.services.audit import integrity
 from registry.services.authoring import integrations
-from tests import landscape
+from tests import sample_data
 
 TAMPERING = [
     "UPDATE registry_event SET actor_name = 'Somebody Else' WHERE sequence = 2",
@@ -51,7 +51,7 @@ def test_app_role_cannot_change_history(approved: Integration, statement: str) -
 
 def test_registry_works_with_the_app_role(approved: Integration, ann: Person) -> None:
     before = Event.objects.count()
-    created = integrations.create(name="Another", slug="another", document=landscape.build_document(), by=ann)
+    created = integrations.create(name="Another", slug="another", document=sample_data.build_document(), by=ann)
     assert Integration.objects.get(slug="another") == created
     assert (Event.objects.count(), integrity.verify().faults) == (before + 1, [])
     assert [restore_detection.pause_if_restored(), restore_detection.pause_if_restored()] == [False, False]

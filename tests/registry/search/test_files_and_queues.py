@@ -9,7 +9,7 @@ from registry.services.authoring import integrations
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in
-from tests.landscape import create_person
+from tests.sample_data import create_person
 
 pytestmark = pytest.mark.quick
 

@@ -13,12 +13,12 @@ from registry.models import Event, Integration, Person, Release, Revision, Searc
 from registry.search import finder, question
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.support import origin
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
-LEDGER = landscape.build_document(
+LEDGER = sample_data.build_document(
     overview={
         "type": "asynchronous",
         "criticality": "critical",
@@ -158,7 +158,7 @@ def test_retired_integrations_rank_last(ledger: Integration, ann: Person) -> Non
 
 
 def test_only_the_newest_record_is_found(ledger: Integration, draft: Revision, ann: Person) -> None:
-    revisions.save(draft, landscape.build_document(contracts=[]), by=ann, if_match=draft.etag)
+    revisions.save(draft, sample_data.build_document(contracts=[]), by=ann, if_match=draft.etag)
     assert list_hits("payments-api", ann) == []
     assert list_hits("POST", ann) == []
 

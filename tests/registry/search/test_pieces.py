@@ -7,7 +7,7 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.base import Part
 from registry.design.record.pointers import resolve, walk
 from registry.search import pieces, words
-from tests import landscape
+from tests import sample_data
 
 SCHEMA = """
 {"type": "object", "title": "A payment", "required": ["amount"], "properties": {
@@ -18,7 +18,7 @@ SCHEMA = """
 
 
 def extract_pieces(**sections: object) -> dict[str, pieces.Piece]:
-    record = documents.parse(landscape.build_document(**sections))
+    record = documents.parse(sample_data.build_document(**sections))
     return {piece.pointer: piece for piece in pieces.iter_pieces("Orders to payments", "orders-to-payments", record)}
 
 
@@ -133,7 +133,7 @@ def test_huge_record_gives_a_bounded_number_of_pieces() -> None:
 
 
 def test_the_same_record_gives_the_same_rows() -> None:
-    record = documents.parse(landscape.build_document())
+    record = documents.parse(sample_data.build_document())
     assert pieces.build_rows("x", "x", record) == pieces.build_rows("x", "x", record)
     assert (
         pieces.build_rows("x", "x", DesignRecord())[0].digest != pieces.build_rows("y", "x", DesignRecord())[0].digest

@@ -11,7 +11,7 @@ from registry.models import Integration, Person, Revision, SearchEntry, SearchWo
 from registry.services import search_entries
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
@@ -28,7 +28,7 @@ def get_words() -> set[str]:
 @pytest.fixture
 def changed(draft: Revision, ann: Person) -> Revision:
     """The draft, with another summary of one operation and without one row of the error table."""
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["operations"][0]["summary"] = "Reserve the amount."
     del document["contracts"][0]["errors"][0]
     return revisions.save(draft, document, by=ann, if_match=draft.etag)
@@ -52,7 +52,7 @@ def test_entries_cost_two_queries_where_nothing_changed(draft: Revision, ann: Pe
     involvements = list(draft.indexed_systems.all())
     with QueryLimit(2):
         search_entries.rewrite(integration, record, involvements)
-    changed = documents.parse(landscape.build_document(contracts=[], consistency={"notes": "Zebras lag."}))
+    changed = documents.parse(sample_data.build_document(contracts=[], consistency={"notes": "Zebras lag."}))
     # Read the existing entries, delete old ones, insert new ones, and insert new words.
     with QueryLimit(10):
         search_entries.rewrite(integration, changed, involvements)
@@ -66,7 +66,7 @@ def test_words_are_indexed_once(draft: Revision, ann: Person) -> None:
     assert {"zebras", "consistency", "notes", "and"} & get_words() == {"zebras", "consistency", "and"}
 
 
-def test_catalog_changes_update_the_index(catalog: landscape.Catalog, ada: Person) -> None:
+def test_catalog_changes_update_the_index(catalog: sample_data.Catalog, ada: Person) -> None:
     catalogs.save_system(slug="order-service", name="Orders", description="Keeps orders.", by=ada)
     entry = SearchEntry.objects.get(pointer="system/order-service")
     assert (entry.title, entry.lines) == (

@@ -11,7 +11,7 @@ from registry.telemetry.names import Matcher
 from registry.telemetry.readings import PairReading, Rates, SourceReading
 from registry.telemetry.summary import Summary
 from registry.telemetry.wording import format_p99
-from tests import landscape
+from tests import sample_data
 
 MATCHER = Matcher(
     [
@@ -65,7 +65,7 @@ def test_estimates_say_what_settings_would_have_done_and_how_coarse_they_are():
         rate = 20 if minute == 99 else 1
         rates = {limits: rate * share for limits, share in buckets.items()}
         summary.add(PairReading("", "", Rates(rate), Rates(rate), busiest_instance=rate, buckets=rates).summarize(60))
-    [contract] = documents.parse(landscape.build_document()).contracts
+    [contract] = documents.parse(sample_data.build_document()).contracts
     estimates = {
         estimate.label: estimate
         for estimate in list_estimates(contract, "production", Summary.from_json(summary.to_json()))

@@ -7,7 +7,7 @@ from api.openapi import build_description
 from registry.formats.monitoring import RENDERINGS
 from registry.models import Environment, Person, System
 from registry.services.accounts import tokens
-from tests.landscape import get_group
+from tests.sample_data import get_group
 from tests.sdk.conftest import ENVIRONMENT
 from tests.sdk.hosts.running import find_python_tool
 from tests.sdk.languages import run_command

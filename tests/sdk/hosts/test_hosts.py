@@ -15,7 +15,7 @@ from sdk_contract.provider import Provider
 from registry.models import Environment, Instance, Person, System
 from registry.services.accounts import tokens
 from registry.services.live import overrides
-from tests import landscape
+from tests import sample_data
 from tests.sdk.conftest import ENVIRONMENT, SLUG, is_served, wait_until
 from tests.sdk.hosts.running import GUNICORN, WSGI_SERVERS, Service
 
@@ -34,7 +34,7 @@ HOSTS = {
 
 @pytest.fixture(scope="module")
 def operator(module_change):
-    return landscape.create_person("ops", "Oskar Olsen", group="on-call")
+    return sample_data.create_person("ops", "Oskar Olsen", group="on-call")
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import pytest
 
 from registry.models import Review
 from registry.services.accounts import tokens
-from tests import landscape
+from tests import sample_data
 from tests.sdk.released.checkouts import COMMITS, TODAY
 
 APPLY = "apply integrations --yes -m Faster"
@@ -38,7 +38,7 @@ def run(transactional_db, live_server, approved, ann, sdks, release, tmp_path):
 
 @pytest.fixture
 def colleagues_draft(run):
-    run("push integrations", person=landscape.create_person("bea", "Bea Brook", group="lead-architects"))
+    run("push integrations", person=sample_data.create_person("bea", "Bea Brook", group="lead-architects"))
 
 
 @pytest.mark.parametrize("release", [*COMMITS, TODAY])

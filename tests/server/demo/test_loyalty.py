@@ -29,7 +29,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import integrations
 from server.launching.ports import find_free_port
 from server.places import PROJECT
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.registry.dead_letters.redrives import redriving
 
 DEMO_CONFIG = demo.load_config()
@@ -38,7 +38,7 @@ MAX_SECONDS = 90
 
 
 @pytest.fixture
-def integration(transactional_db: None, catalog: landscape.Catalog, ann: Person) -> Integration:
+def integration(transactional_db: None, catalog: sample_data.Catalog, ann: Person) -> Integration:
     document = redriving.build_document(DEMO_CONFIG["topic"])
     document["topics"][0]["retry"] = {"max_retries": 2}
     return integrations.create(name="Orders to loyalty", slug=INTEGRATION, document=document, by=ann)
@@ -95,7 +95,7 @@ def test_failed_event_is_redriven_after_a_fix_and_reported_resolved(
     source: DeadLetterSource,
     streams: redis.Redis,
     live_server: Any,
-    catalog: landscape.Catalog,
+    catalog: sample_data.Catalog,
     oncall: Person,
     ada: Person,
     tmp_path: Path,

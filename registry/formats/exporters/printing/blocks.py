@@ -18,7 +18,7 @@ class Run(NamedTuple):
 
 
 Cell = list[Run]
-PORTRAIT_MM, LANDSCAPE_MM = (178, 225), (265, 150)
+PORTRAIT_MM, SIDEWAYS_MM = (178, 225), (265, 150)
 LINE_LENGTH, LINE_HEIGHT_MM = 100, 5
 TABLE_FONT_PT = 8.5
 PAIR_WIDTHS = [0.28, 0.72]
@@ -42,7 +42,7 @@ class Block:
     """The width and height of a picture in millimetres."""
     legend: str = ""
     """The small text below a picture, or beside a heading."""
-    is_landscape: bool = False
+    is_sideways: bool = False
     keeps_with_next: bool = False
     """Whether it stays on the page of the block that follows it."""
 

@@ -100,8 +100,8 @@
 }
 #let first = 0
 #for (next, part) in content.blocks.enumerate(start: 1) {
-  if next == content.blocks.len() or content.blocks.at(next).is_landscape != part.is_landscape {
-    page(flipped: part.is_landscape, print-all(content.blocks.slice(first, next)))
+  if next == content.blocks.len() or content.blocks.at(next).is_sideways != part.is_sideways {
+    page(flipped: part.is_sideways, print-all(content.blocks.slice(first, next)))
     first = next
   }
 }

@@ -17,12 +17,12 @@ from registry.design.record.characters import reveal_hidden
 
 from ..html_page import CSS
 from ..svg_text import list_truncated_labels
-from .blocks import LANDSCAPE_MM, PORTRAIT_MM, Block, build_code, build_paragraph
+from .blocks import PORTRAIT_MM, SIDEWAYS_MM, Block, build_code, build_paragraph
 from .typesetting import TypesettingError, compile_source
 
 MM_PER_PIXEL = 25.4 / 96
 MIN_PORTRAIT_SCALE = 0.75
-"""A diagram that would be smaller than this gets a page in landscape, if it is larger there."""
+"""A diagram that would be smaller than this gets a sideways page, if it is larger there."""
 MIN_FLAT_SCALE = 0.55
 """The same for a diagram that would fill less than half of that page."""
 MAX_PIXELS = 2_200
@@ -109,11 +109,11 @@ def _build_diagram(svg: str, description: str) -> Block:
     view_box = _VIEW_BOX.search(svg)
     assert view_box is not None
     width, height = (max(float(pixels), 1) * MM_PER_PIXEL for pixels in view_box.groups())
-    portrait, landscape = _fit(width, height, PORTRAIT_MM), _fit(width, height, LANDSCAPE_MM)
-    min_scale = MIN_FLAT_SCALE if landscape[1] < LANDSCAPE_MM[1] / 2 else MIN_PORTRAIT_SCALE
-    is_landscape = portrait[0] < min_scale * width and landscape[0] > 1.15 * portrait[0]
-    size = landscape if is_landscape else portrait
-    return Block("picture", description, picture=svg.encode(), size=size, is_landscape=is_landscape)
+    portrait, sideways = _fit(width, height, PORTRAIT_MM), _fit(width, height, SIDEWAYS_MM)
+    min_scale = MIN_FLAT_SCALE if sideways[1] < SIDEWAYS_MM[1] / 2 else MIN_PORTRAIT_SCALE
+    is_sideways = portrait[0] < min_scale * width and sideways[0] > 1.15 * portrait[0]
+    size = sideways if is_sideways else portrait
+    return Block("picture", description, picture=svg.encode(), size=size, is_sideways=is_sideways)
 
 
 def _fit(width: float, height: float, room: tuple[int, int]) -> tuple[float, float]:

@@ -1,4 +1,4 @@
-"""Fits a table to the paper: by a smaller font, then a page in landscape, and at last in several parts."""
+"""Fits a table to the paper: by a smaller font, then a sideways page, and at last in several parts."""
 
 import re
 import unicodedata
@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import NamedTuple
 
-from .blocks import LANDSCAPE_MM, PORTRAIT_MM, TABLE_FONT_PT, Block, Cell, build_paragraph
+from .blocks import PORTRAIT_MM, SIDEWAYS_MM, TABLE_FONT_PT, Block, Cell, build_paragraph
 
 SMALL_FONT_PT = 7.5
 MM_PER_PT = 25.4 / 72
@@ -32,7 +32,7 @@ class Column(NamedTuple):
 def fit_table(table: Block) -> Iterator[Block]:
     """Each further part repeats the first column."""
     first, *others = map(_measure_column, zip(*table.rows, strict=True))
-    room = _compute_room(SMALL_FONT_PT, is_landscape=True)
+    room = _compute_room(SMALL_FONT_PT, is_sideways=True)
     columns = [first]
     for column in others:
         if sum(placed.least for placed in columns) + column.least > room:
@@ -43,23 +43,23 @@ def fit_table(table: Block) -> Iterator[Block]:
     yield _arrange(table, columns)
 
 
-def _compute_room(font_pt: float, *, is_landscape: bool) -> float:
-    width_mm, _ = LANDSCAPE_MM if is_landscape else PORTRAIT_MM
+def _compute_room(font_pt: float, *, is_sideways: bool) -> float:
+    width_mm, _ = SIDEWAYS_MM if is_sideways else PORTRAIT_MM
     return width_mm / (font_pt * MM_PER_PT)
 
 
 def _arrange(table: Block, columns: list[Column]) -> Block:
     least = sum(column.least for column in columns)
-    is_landscape = least > _compute_room(SMALL_FONT_PT, is_landscape=False)
-    font_pt = TABLE_FONT_PT if least <= _compute_room(TABLE_FONT_PT, is_landscape=is_landscape) else SMALL_FONT_PT
-    room = _compute_room(font_pt, is_landscape=is_landscape)
+    is_sideways = least > _compute_room(SMALL_FONT_PT, is_sideways=False)
+    font_pt = TABLE_FONT_PT if least <= _compute_room(TABLE_FONT_PT, is_sideways=is_sideways) else SMALL_FONT_PT
+    room = _compute_room(font_pt, is_sideways=is_sideways)
     widths = [column.full for column in columns]
     if sum(widths) > room:
         spare_share = (room - least) / (sum(widths) - least)
         widths = [column.least + spare_share * (column.full - column.least) for column in columns]
     rows = list(map(list, zip(*(column.cells for column in columns), strict=True)))
     shares = [width / sum(widths) for width in widths]
-    return replace(table, rows=rows, widths=shares, font_pt=font_pt, is_landscape=is_landscape)
+    return replace(table, rows=rows, widths=shares, font_pt=font_pt, is_sideways=is_sideways)
 
 
 def _measure_column(cells: Sequence[Cell]) -> Column:

@@ -22,7 +22,7 @@ from registry.design.record import DesignRecord
 from registry.formats.zip_files import write_zip
 
 from ..markdown import Cover
-from .blocks import LANDSCAPE_MM, PORTRAIT_MM, Block, Cell
+from .blocks import PORTRAIT_MM, SIDEWAYS_MM, Block, Cell
 from .document import Document, build_document
 from .pictures import render_png
 from .typesetting import TypesettingError
@@ -40,11 +40,11 @@ def write_word(record: DesignRecord, cover: Cover) -> bytes:
     document = _create_document(content, cover)
     _add_cover(document, content)
     _add_contents(document, content.blocks)
-    was_landscape = None
+    was_sideways = None
     for number, block in enumerate(content.blocks):
-        if block.is_landscape != was_landscape:
-            _set_page(document.add_section(), is_landscape=block.is_landscape)
-        was_landscape = block.is_landscape
+        if block.is_sideways != was_sideways:
+            _set_page(document.add_section(), is_sideways=block.is_sideways)
+        was_sideways = block.is_sideways
         _add_block(document, block, number)
     set_directions(document)
     buffer = io.BytesIO()
@@ -62,7 +62,7 @@ def _create_document(content: Document, cover: Cover) -> WordDocument:
     properties.author = _to_xml_text(cover.author)[:255]
     properties.comments = ""
     properties.created = properties.modified = datetime.fromisoformat(cover.date)
-    _set_page(page, is_landscape=False)
+    _set_page(page, is_sideways=False)
     page.header.paragraphs[0].text = _to_xml_text(f"{content.title} · {content.header}")
     footer = page.footer.paragraphs[0]
     footer.text = f"{content.footer} · Page "
@@ -74,9 +74,9 @@ def _create_document(content: Document, cover: Cover) -> WordDocument:
     return document
 
 
-def _set_page(section: Section, *, is_landscape: bool) -> None:
-    section.orientation = WD_ORIENT.LANDSCAPE if is_landscape else WD_ORIENT.PORTRAIT
-    section.page_width, section.page_height = (Mm(297), Mm(210)) if is_landscape else (Mm(210), Mm(297))
+def _set_page(section: Section, *, is_sideways: bool) -> None:
+    section.orientation = WD_ORIENT.LANDSCAPE if is_sideways else WD_ORIENT.PORTRAIT
+    section.page_width, section.page_height = (Mm(297), Mm(210)) if is_sideways else (Mm(210), Mm(297))
     section.left_margin = section.right_margin = Mm(16)
     section.top_margin = section.bottom_margin = Mm(20)
 
@@ -164,7 +164,7 @@ def _add_table(document: WordDocument, block: Block) -> None:
     margins = _build_element("tblCellMar")  # Word's own are so wide that they break the words of many columns
     margins.extend(_build_element(side, w="50", type="dxa") for side in ("left", "right"))
     table._tbl.tblPr.find(qn("w:tblLayout")).addnext(margins)
-    width_mm, _ = LANDSCAPE_MM if block.is_landscape else PORTRAIT_MM
+    width_mm, _ = SIDEWAYS_MM if block.is_sideways else PORTRAIT_MM
     for column, share in zip(table.columns, block.widths, strict=True):
         column.width = Mm(width_mm * share)
     for number, cells in enumerate(block.rows):

@@ -9,7 +9,7 @@ from django.test import Client
 from registry.models import Integration, Person, Revision, Team
 from registry.services.authoring import revisions
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, choose_environment, resubmit, upload_file
 from tests.console.browsing import text
 from tests.console.document.blocks import parse
@@ -34,7 +34,7 @@ SHIPPING = f"# Shipping\n\nGET {ADDRESS}/parcels\n"
 
 
 @pytest.fixture
-def browser(client: Client, ann: Person, catalog: landscape.Catalog) -> Client:
+def browser(client: Client, ann: Person, catalog: sample_data.Catalog) -> Client:
     client.force_login(ann)
     return client
 
@@ -74,7 +74,7 @@ def test_an_environment_that_the_file_states_is_preselected(
 
 
 def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revision, ann: Person) -> None:
-    document = landscape.build_document()
+    document = sample_data.build_document()
     document["contracts"][0]["base_urls"] = [{"environment": "production", "url": ADDRESS}]
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     page = upload_file(browser, STOCK, url=IMPORT_INTO_DRAFT)
@@ -87,7 +87,7 @@ def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revi
 def test_a_url_that_was_left_out_stays_out_of_a_second_import(
     browser: Client, draft: Revision, ann: Person, description: str
 ) -> None:
-    document = landscape.build_document()
+    document = sample_data.build_document()
     del document["contracts"][0]["base_urls"]
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     content = STOCK.replace(f'"{ADDRESS}"', f'"https://a.example", description: {description}')
@@ -116,7 +116,7 @@ def test_a_single_change_is_in_the_singular(browser: Client, draft: Revision) ->
 
 @pytest.mark.slow
 def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
-    browser: Client, draft: Revision, ann: Person, cora: Person, sign: landscape.Signs
+    browser: Client, draft: Revision, ann: Person, cora: Person, sign: sample_data.Signs
 ) -> None:
     content = STOCK.replace("{type: object,", f"{{description: {'long ' * 150}, type: object,")
     changed = content.replace("count", "quantity")

@@ -13,7 +13,7 @@ from django.urls import reverse
 from registry.formats.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.api.authoring.import_bodies import BODIES
 from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file
@@ -25,7 +25,7 @@ from tests.registry.formats.importers.keyless_writes import PAYOUTS, describe, l
 
 
 @pytest.fixture
-def browser(client: Client, ann: Person, catalog: landscape.Catalog) -> Client:
+def browser(client: Client, ann: Person, catalog: sample_data.Catalog) -> Client:
     """Ann's browser."""
     client.force_login(ann)
     return client
@@ -55,7 +55,7 @@ def test_import_page_query_counts(browser: Client, integration: Integration) -> 
 def test_upload_is_visible_only_to_its_uploader(browser: Client, name: str, mallory: Person) -> None:
     upload_file(browser, read_sample("orders.openapi.yaml"))
     url = reverse(name, args=[Upload.objects.get().pk])
-    ben = landscape.create_person("ben", "Ben Osei", group="lead-architects")
+    ben = sample_data.create_person("ben", "Ben Osei", group="lead-architects")
     browser.force_login(ben)
     response = browser.get(url)
     assert response.status_code == 404
@@ -342,7 +342,7 @@ def test_concurrent_draft_save_requires_a_new_preview(
 
 
 def test_importing_identical_content_changes_nothing(browser: Client, integration: Integration) -> None:
-    page = upload_file(browser, json.dumps(landscape.build_document()), "record.json", IMPORT_INTO_DRAFT)
+    page = upload_file(browser, json.dumps(sample_data.build_document()), "record.json", IMPORT_INTO_DRAFT)
     assert page.context["comparison"].changes == []
     response = browser.post(page.request["PATH_INFO"], form(page) | {"create": "1"}, follow=True)
     assert "The draft already contains everything from record.json. Nothing changed." in text(response)

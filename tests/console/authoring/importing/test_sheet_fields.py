@@ -171,7 +171,7 @@ def test_the_unit_of_a_heading_counts_for_every_quantity(ann, heading, cell, fie
     """Without `field`, the heading has to tell it. Without `words`, the cell has to stay a note."""
     answers = {f"column:{heading}": f"{CONTRACT}.policy.{field}"} if field else {}
     plan = plan_sheet(write_sheet("REST", cell).replace("Extra", heading), ann, answers)
-    [integration] = plan.landscape.integrations.values()
+    [integration] = plan.contents.integrations.values()
     assert [text for _, text in integration.values] == ([words] if words else [])
     assert ("notes" in integration.document, bool(plan.left_out)) == (not words, not words)
 
@@ -233,8 +233,8 @@ def test_any_cell_is_shown_as_read_or_kept_as_a_note(client, ann, catalog, proto
     preview = client.post(url, answers | {"refresh": "1"})
     assert preview.status_code == 200, preview.context["refused"].message
     plan = preview.context["plan"]
-    for integration in plan.landscape.integrations.values():
-        unread = [cell for cell in plan.landscape.unread_cells if cell.integration == integration.name]
+    for integration in plan.contents.integrations.values():
+        unread = [cell for cell in plan.contents.unread_cells if cell.integration == integration.name]
         assert len(integration.values) + len(unread) == len(headings)
         assert all(f"- {cell.heading}: " in integration.document["notes"][0]["text"] for cell in unread)
     saved = client.post(url, answers)

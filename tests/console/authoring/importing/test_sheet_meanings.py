@@ -46,7 +46,7 @@ def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
     ignored = []
     for meaning in {option["value"] for option in options} - {"note", "skip"}:
         response = client.post(url, {name: meaning, "refresh": "1"})
-        [new] = response.context["plan"].landscape.integrations.values()
+        [new] = response.context["plan"].contents.integrations.values()
         page: Any = BeautifulSoup(response.text, "lxml")
         beside = page.find(id=page.select_one(f'[name="{name}"]')["aria-describedby"]).text
         if ("Extra: High" in str(new.document)) != ("Kept as a note" in beside):

@@ -14,13 +14,13 @@ from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.broker_networks import BlockedConnectionError
 from registry.models import Broker, Environment, Event, Person
 from registry.support.errors import Invalid, NotAllowed
-from tests import landscape, letters
+from tests import letters, sample_data
 
 PASSWORD = "correct/horse:battery@staple"
 
 
 @pytest.fixture
-def production(catalog: landscape.Catalog) -> Environment:
+def production(catalog: sample_data.Catalog) -> Environment:
     return catalog.environments["production"]
 
 

@@ -12,7 +12,7 @@ from registry.models import ConsumerLag, Integration, Person
 from registry.models.monitoring import history
 from registry.services.monitoring import sampling
 from tests import background, letters
-from tests.landscape import Catalog
+from tests.sample_data import Catalog
 
 TOPIC = "orders.events"
 

@@ -25,7 +25,7 @@ from registry.models import (
     RedriveJob,
     System,
 )
-from tests import database, landscape, letters
+from tests import database, letters, sample_data
 
 DEDUPLICATION = {"strategy": "processed_events", "window": "P14D"}
 _numbers = itertools.count(1)
@@ -43,7 +43,7 @@ def build_document(topic: str, **sections: Any) -> dict[str, Any]:
         "dead_letter": f"{topic}.dead",
     }
     dead = {"name": f"{topic}.dead", "kind": "topic", "retention": "P14D", "producer": "payment-service"}
-    return landscape.build_document(**{"topics": [main_topic, dead], "deduplication": DEDUPLICATION} | sections)
+    return sample_data.build_document(**{"topics": [main_topic, dead], "deduplication": DEDUPLICATION} | sections)
 
 
 @dataclass

@@ -14,7 +14,7 @@ from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import Broker, DeadLetter, DeadLetterSource, Integration, Person, RedriveJob
 from registry.services.live import overrides
-from tests import background, landscape
+from tests import background, sample_data
 from tests import letters as factories
 from tests.letters import set_second_person_limit
 from tests.registry.dead_letters.redrives import redriving
@@ -82,7 +82,7 @@ def test_second_approver_threshold_counts_across_redrives(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     set_second_person_limit(source, 4)
-    cora.groups.add(landscape.get_group("on-call"))
+    cora.groups.add(sample_data.get_group("on-call"))
     dead_letters = [factories.create_letter(source) for _ in range(8)]
     first = select_messages(start_redrive(*dead_letters[:3]))
     assert (first.state, first.second_because) == ("canary", "")

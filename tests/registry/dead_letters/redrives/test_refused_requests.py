@@ -8,7 +8,7 @@ from registry.dead_letters.redrives import jobs, recovery, sending, waves
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import Broker, DeadLetterSource, Person, RedriveJob
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape, letters
+from tests import letters, sample_data
 
 
 @pytest.fixture
@@ -90,7 +90,7 @@ def test_only_approvers_confirm_a_restore(ops_on_call):
 
 
 def test_a_requester_who_is_no_longer_on_call_confirms_no_destination(source, letter, start_redrive, ops_on_call, paul):
-    paul.groups.add(landscape.get_group("on-call"))
+    paul.groups.add(sample_data.get_group("on-call"))
     destinations.add(source, topic="refunds", by=paul)
     job = start_redrive(letter, destination="refunds", choices={"*": "refunds"})
     sending.advance(job.pk)
@@ -104,6 +104,6 @@ def test_neither_its_proposer_nor_an_external_person_confirms_a_destination(sour
     destinations.add(source, topic="refunds", by=paul)
     destination = source.destinations.get(topic="refunds")
     assert [permissions.may_confirm_destination(lead, destination) for lead in (paul, cora)] == [False, True]
-    cora.groups.add(landscape.get_group("approvers"))
+    cora.groups.add(sample_data.get_group("approvers"))
     Person.objects.filter(pk=cora.pk).update(is_external=True)
     assert not permissions.may_confirm_destination(Person.objects.get(pk=cora.pk), destination)

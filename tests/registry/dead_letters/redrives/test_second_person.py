@@ -6,7 +6,7 @@ from registry.dead_letters import actions, edits, second_person
 from registry.dead_letters.redrives import jobs, recovery
 from registry.models import Environment
 from registry.services.set_up import organisation
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import gather
 
@@ -19,7 +19,7 @@ def unapproved(source, start_redrive):
 
 @pytest.fixture
 def colleague(cora):
-    cora.groups.add(landscape.get_group("on-call"))
+    cora.groups.add(sample_data.get_group("on-call"))
     return cora
 
 

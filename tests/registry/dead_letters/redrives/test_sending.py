@@ -24,7 +24,7 @@ from registry.models import (
     RedriveJob,
 )
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import background, landscape
+from tests import background, sample_data
 from tests import letters as factories
 from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives.redriving import (
@@ -386,7 +386,7 @@ def test_invalid_redrive_request_is_refused_with_its_problems(
 def test_only_the_requester_starts_a_drafted_redrive(
     source: DeadLetterSource, ops_on_call: Person, cora: Person
 ) -> None:
-    cora.groups.add(landscape.get_group("on-call"))
+    cora.groups.add(sample_data.get_group("on-call"))
     letter = factories.create_letter(source)
     job = jobs.create_draft(source, {"letters": [letter.pk]}, reason="Again", idempotency_key="once", by=ops_on_call)
     with pytest.raises(NotAllowed, match="Only the person who drafted"):

@@ -4,11 +4,11 @@ import pytest
 
 from registry.design.diff.calls import Side, assess_policy
 from registry.design.record.documents import parse
-from tests import landscape
+from tests import sample_data
 
 
 def build_side(name, other_name="read", *, max_retries=0):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     contract["operations"] = [
         {"name": name, "method": "POST", "path": f"/refunds/{{{name}}}"},

@@ -8,7 +8,7 @@ import yaml
 
 from registry.design.record import documents
 from registry.formats.monitoring import Subject
-from tests import landscape
+from tests import sample_data
 from tests.programs import find_program
 from tests.registry.formats.monitoring import tools
 from tests.registry.formats.monitoring.subjects import build_subject
@@ -24,7 +24,7 @@ MONITORING = {
 
 @pytest.fixture
 def texts(tmp_path):
-    record = documents.parse(landscape.build_document(monitoring=MONITORING))
+    record = documents.parse(sample_data.build_document(monitoring=MONITORING))
     return tools.write(
         [Subject(slug, slug, "1.0", record, tools.PLACES, tools.URL) for slug in ("pay", "pay.v2")], tmp_path
     )

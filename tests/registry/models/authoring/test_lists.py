@@ -13,7 +13,7 @@ from registry.models import Contribution, Event, Integration, Page, Person, inbo
 from registry.services.authoring import integrations
 from registry.services.review import submitting
 from registry.support.errors import Invalid
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
@@ -138,7 +138,7 @@ def test_a_list_takes_one_query_and_brings_both_revisions(approved: Integration)
 def test_inbox_lists_drafts_that_a_person_started_or_edited(
     draft: Any, ann: Person, ada: Person, mallory: Person
 ) -> None:
-    ada.groups.add(landscape.get_group("lead-architects"))
+    ada.groups.add(sample_data.get_group("lead-architects"))
     with QueryLimit(1):
         assert [row.version for row in inbox.select_drafts(ann)] == ["0.1"]
     assert list(inbox.select_drafts(ada)) == []

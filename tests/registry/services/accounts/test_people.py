@@ -8,7 +8,7 @@ from registry.models import Person
 from registry.services.accounts import access, machines, people, preferences, recovery, second_factors
 from registry.services.accounts.people import Access
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 
 pytestmark = pytest.mark.quick
 
@@ -23,7 +23,7 @@ def create_machine(*, by):
 
 @pytest.fixture
 def second_administrator(ada):
-    return landscape.create_person("abe", "Abe Archer", group="administrators")
+    return sample_data.create_person("abe", "Abe Archer", group="administrators")
 
 
 @pytest.mark.parametrize("add_account", [invite_sam, create_machine])
@@ -115,7 +115,7 @@ def test_an_administrator_who_cannot_act_does_not_replace_the_last_one(ada, seco
     second_administrator.save()
     settings.OIDC_ONLY = obstacle == "no single sign-on"
     if obstacle == "auditor":
-        second_administrator.groups.add(landscape.get_group("auditors"))
+        second_administrator.groups.add(sample_data.get_group("auditors"))
     assert people.removes_last_administrator(ada, Access())
 
 

@@ -9,14 +9,14 @@ from django.utils import timezone
 from registry.models import Event, Person, Token
 from registry.services.accounts import access, machines, people, tokens
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.queries import QueryLimit
 
 pytestmark = pytest.mark.quick
 
 
 @pytest.fixture
-def speaking_for(catalog: landscape.Catalog) -> dict[str, Any]:
+def speaking_for(catalog: sample_data.Catalog) -> dict[str, Any]:
     return {"system": catalog.systems["order-service"], "environment": catalog.environments["production"]}
 
 

@@ -14,7 +14,7 @@ from registry.models import Environment, IndexedContract, Integration, Person, R
 from registry.services.authoring import across, integrations, lifecycle, revisions, surveys
 from registry.services.authoring import across as landscapes
 from registry.services.review import submitting
-from tests import landscape as sample
+from tests import sample_data as sample
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 from tests.strategies import records

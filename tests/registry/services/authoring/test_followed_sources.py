@@ -9,7 +9,7 @@ from registry.services.authoring import descriptions, readiness
 from registry.services.importing import followed_sources
 from registry.services.importing.description_updates import Selection
 from registry.support.errors import Invalid, NotAllowed
-from tests import landscape, states
+from tests import sample_data, states
 from tests.registry.formats.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
 
 
@@ -136,5 +136,5 @@ def test_a_schema_updates_its_event(integration, file_host, ann):
 
 
 def test_source_stops_when_its_owner_becomes_an_auditor(source, file_host, ann):
-    ann.groups.add(landscape.get_group("auditors"))
+    ann.groups.add(sample_data.get_group("auditors"))
     assert "can no longer edit" in publish_and_read(file_host, PAYMENTS).detail

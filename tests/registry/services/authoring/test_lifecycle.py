@@ -38,7 +38,7 @@ from registry.services.audit import integrity
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from registry.support.errors import DomainError
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 
 ARCHITECTS = ("ann", "ben")
@@ -117,7 +117,7 @@ class LifeCycle(RuleBasedStateMachine):
         self.savepoint = transaction.atomic()
         self.savepoint.__enter__()
         self.integration = integrations.create(
-            name="Orders to payments", slug="life", document=landscape.build_document(), by=self.people["ann"]
+            name="Orders to payments", slug="life", document=sample_data.build_document(), by=self.people["ann"]
         )
         self.model = Model(writers={"ann"})
 
@@ -329,12 +329,12 @@ class LifeCycle(RuleBasedStateMachine):
 
 @pytest.mark.long("sweeps")
 def test_random_lifecycles_keep_all_invariants(
-    catalog: landscape.Catalog, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
+    catalog: sample_data.Catalog, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:
     cache.clear()
-    ben = landscape.create_person("ben", "Ben Brook", group="lead-architects")
-    ben.groups.add(landscape.get_group("approvers"))
-    mia = landscape.create_person("mia", "Mia Marsh")
+    ben = sample_data.create_person("ben", "Ben Brook", group="lead-architects")
+    ben.groups.add(sample_data.get_group("approvers"))
+    mia = sample_data.create_person("mia", "Mia Marsh")
     Membership.objects.create(team=catalog.teams["checkout"], person=mia)
     LifeCycle.people = {person.username: person for person in (ann, ben, cora, paul, ivy, zoe, mia, mallory)}
     run_state_machine_as_test(

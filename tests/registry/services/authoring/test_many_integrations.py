@@ -10,7 +10,7 @@ from django.db.models import F
 from registry.models import IndexedFinding, Integration, System
 from registry.services.authoring import integrations, many_integrations, uploads
 from registry.support.errors import Conflict, NotAllowed
-from tests import landscape
+from tests import sample_data
 
 SOURCE = uploads.Source("a.csv", "0" * 64, "landscape")
 KEYS = ("id", "hash", "head", "previous_hash")
@@ -19,7 +19,7 @@ KEYS = ("id", "hash", "head", "previous_hash")
 def build_documents():
     """Each names other systems, so that a catalog that is shared by mistake shows."""
     return {
-        "whole": landscape.build_document(),
+        "whole": sample_data.build_document(),
         "empty": {},
         "unknown": {"parties": [{"role": "consumer", "system": "nobody", "team": "no-team"}]},
         "free-text": {"topics": [{"name": "stock.changed", "producer": "Stock Room"}]},

@@ -11,7 +11,7 @@ from registry.design.record.findings import Severity
 from registry.models import IndexedFinding, IndexedTopic, Integration, Person, Revision
 from registry.services.authoring import integrations, rechecks, revisions
 from registry.services.catalog import entries as catalogs
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 
 
@@ -27,7 +27,7 @@ def list_slugs(**filters: Any) -> list[str]:
 
 def test_saving_counts_the_findings(draft: Revision, ann: Person) -> None:
     assert list_slugs(findings="error") == []
-    parties = landscape.build_document()["parties"][:1]
+    parties = sample_data.build_document()["parties"][:1]
     draft = save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
     findings = revisions.list_findings(draft)
     integration = Integration.objects.get()
@@ -43,7 +43,7 @@ def test_saving_counts_the_findings(draft: Revision, ann: Person) -> None:
 
 
 def test_new_catalog_system_triggers_a_recheck(draft: Revision, ann: Person, ada: Person) -> None:
-    parties = landscape.build_document()["parties"]
+    parties = sample_data.build_document()["parties"]
     parties[0]["system"] = "basket"
     save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
     before = list_indexed_findings(Integration.objects.get())

@@ -23,7 +23,7 @@ from registry.services.authoring import (
 )
 from registry.services.importing import record_plans
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
-from tests import landscape
+from tests import sample_data
 from tests.change_sets.sample_changes import FEW_RETRIES, get_contract, reword
 from tests.sheets import plan_sheet
 
@@ -51,7 +51,7 @@ def test_only_an_architect_starts_an_integration(zoe):
     ],
 )
 def test_a_new_name_needs_a_slug_of_its_own(catalog, ann, system, team, message):
-    ann.groups.add(landscape.get_group("administrators"))
+    ann.groups.add(sample_data.get_group("administrators"))
     with pytest.raises(Invalid, match=message):
         start(starting.Side("consumer", system, team), ann)
 
@@ -154,7 +154,7 @@ def test_the_limit_of_house_rules_only_stops_new_ones(ada):
 
 
 def test_the_views_of_an_auditor_stay_private(db):
-    auditor = landscape.create_person("audrey", "Audrey Auditor", group="auditors")
+    auditor = sample_data.create_person("audrey", "Audrey Auditor", group="auditors")
     view = lists.save(page="integrations", name="Mine", query="", by=auditor)
     with pytest.raises(NotAllowed, match="Auditors can read everything"):
         lists.change(view, name="Mine", is_shared=True, by=auditor)

@@ -11,7 +11,7 @@ from registry.services.authoring import descriptions, lifecycle, revisions
 from registry.services.importing import description_updates, followed_sources, planned_descriptions
 from registry.services.importing.description_updates import Selection
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.registry.formats.importers.samples import build_zip
 
 
@@ -41,7 +41,7 @@ COLLECTION = {
 
 
 @pytest.mark.parametrize(
-    ("content", "message"), [(COLLECTION, "contains a credential"), (landscape.DOCUMENT, "is not an API description")]
+    ("content", "message"), [(COLLECTION, "contains a credential"), (sample_data.DOCUMENT, "is not an API description")]
 )
 def test_a_file_that_cannot_be_kept_as_a_description_is_refused(integration, content, message):
     folder = Folder.from_upload(json.dumps(content).encode(), "cards.json")
@@ -67,7 +67,7 @@ def test_only_an_architect_applies_a_description(integration, cora):
 
 
 def test_a_deleted_description_does_not_take_a_colleagues_edit_with_it(integration, ann):
-    bob = landscape.create_person("bob", "Bob Baker", group="lead-architects")
+    bob = sample_data.create_person("bob", "Bob Baker", group="lead-architects")
     draft = description_updates.apply(integration, read_folder("cards", "loans"), by=ann)
     assert draft
     draft.document["contracts"][-1]["operations"][0]["summary"] = "Lists the open loans"

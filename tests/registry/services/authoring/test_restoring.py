@@ -12,7 +12,7 @@ from registry.models import Contribution, Event, Integration, Person, Review, Re
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
-from tests import landscape
+from tests import sample_data
 from tests.states import shared_fixture
 
 Signs = Callable[..., None]
@@ -28,13 +28,13 @@ def get_version(integration: Integration, name: str) -> Version:
 def create_draft(integration: Integration, *, by: Person, **sections: Any) -> Revision:
     """Create the next draft with these sections."""
     draft = revisions.start_draft(integration, by=by)
-    return revisions.save(draft, landscape.build_document(**sections), by=by, if_match=draft.etag)
+    return revisions.save(draft, sample_data.build_document(**sections), by=by, if_match=draft.etag)
 
 
 @shared_fixture
 def second(approved: Integration, ann: Person, sign: Signs) -> Integration:
     """An integration with 1.1 in force, whose content differs from 1.0."""
-    draft = create_draft(approved, by=ann, overview=landscape.DOCUMENT["overview"] | {"purpose": "Something else."})
+    draft = create_draft(approved, by=ann, overview=sample_data.DOCUMENT["overview"] | {"purpose": "Something else."})
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Other words"))
     return Integration.objects.select_related("current", "in_force").get(pk=approved.pk)
 
@@ -56,7 +56,7 @@ def test_restoring_starts_a_draft_with_the_old_content(second: Integration, ann:
 def test_only_the_sections_asked_for_are_restored(second: Integration, ann: Person) -> None:
     draft = create_draft(second, by=ann, **RENAMED)
     restored = revisions.restore(second, get_version(second, "1.0"), by=ann, sections=["sla"], if_match=draft.etag)
-    assert restored.document == landscape.build_document(overview=RENAMED["overview"])
+    assert restored.document == sample_data.build_document(overview=RENAMED["overview"])
     event = Event.objects.filter(chain=second.slug).latest("id")
     assert (event.kind, event.details["sections"]) == ("revision.restored", ["sla"])
     assert event.details["before"]["etag"] == draft.etag
@@ -96,7 +96,7 @@ def test_withdrawn_and_edited_version_can_be_restored(review: Review, ann: Perso
 @pytest.mark.slow
 def test_restoring_is_refused_in_review_and_after_retirement(second: Integration, ann: Person) -> None:
     draft = create_draft(second, by=ann)
-    draft = revisions.save(draft, landscape.build_document(), by=ann, if_match=draft.etag)
+    draft = revisions.save(draft, sample_data.build_document(), by=ann, if_match=draft.etag)
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Back")
     with pytest.raises(Conflict, match="in review"):
         revisions.restore(second, get_version(second, "1.0"), by=ann, if_match=draft.etag)

@@ -19,16 +19,16 @@ from registry.models import (
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 
 pytestmark = pytest.mark.quick
 
 YEARS_LONG = {"authentication": {"type": "api_key", "header": "X-API-Key", "rotation_period": "P730D"}}
-WARNED = landscape.build_document(contracts=[landscape.DOCUMENT["contracts"][0] | YEARS_LONG])
+WARNED = sample_data.build_document(contracts=[sample_data.DOCUMENT["contracts"][0] | YEARS_LONG])
 
 
-def test_a_new_integration_begins_with_draft_0_1(catalog: landscape.Catalog, ann: Person) -> None:
+def test_a_new_integration_begins_with_draft_0_1(catalog: sample_data.Catalog, ann: Person) -> None:
     integration = integrations.create(name="Orders", slug="orders", project="Renewal", by=ann)
     draft = Revision.objects.get(integration=integration)
     assert integration.current == draft
@@ -83,11 +83,11 @@ def test_only_an_architect_writes(draft: Revision, ann: Person, mallory: Person)
 
 def test_saving_replaces_the_document_and_records_the_changes(draft: Revision, ann: Person, ada: Person) -> None:
     before = draft.etag
-    ada.groups.add(landscape.get_group("lead-architects"))
-    overview = landscape.DOCUMENT["overview"] | {"criticality": "medium"}
-    saved = revisions.save(draft, landscape.build_document(overview=overview), by=ada, if_match=before)
+    ada.groups.add(sample_data.get_group("lead-architects"))
+    overview = sample_data.DOCUMENT["overview"] | {"criticality": "medium"}
+    saved = revisions.save(draft, sample_data.build_document(overview=overview), by=ada, if_match=before)
     assert (saved.lock_version, saved.record.overview.criticality) == (2, "medium")
-    assert Revision.objects.get().document == landscape.build_document(overview=overview)
+    assert Revision.objects.get().document == sample_data.build_document(overview=overview)
     assert Integration.objects.get().criticality == "medium"
     assert set(Contribution.objects.values_list("person__username", flat=True)) == {"ann", "ada"}
     event = Event.objects.exclude(chain="registry").first()
@@ -101,9 +101,9 @@ def test_saving_replaces_the_document_and_records_the_changes(draft: Revision, a
 
 
 def test_saving_identical_content_changes_nothing(draft: Revision, ada: Person) -> None:
-    ada.groups.add(landscape.get_group("lead-architects"))
+    ada.groups.add(sample_data.get_group("lead-architects"))
     updated_at = Integration.objects.get().updated_at
-    saved = revisions.save(draft, landscape.build_document(), by=ada, if_match=draft.etag)
+    saved = revisions.save(draft, sample_data.build_document(), by=ada, if_match=draft.etag)
     assert saved.etag == draft.etag
     assert Integration.objects.get().updated_at == updated_at
     assert Event.objects.exclude(chain="registry").count() == 1
@@ -117,7 +117,7 @@ def test_stale_save_is_refused_with_the_current_document(draft: Revision, ann: P
         with pytest.raises(Stale) as refusal:
             revisions.save(draft, {}, by=ann, if_match=stale)
         assert refusal.value.current_etag == current.etag
-        assert refusal.value.current_document == landscape.build_document(sla={"rto": "PT4H"})
+        assert refusal.value.current_document == sample_data.build_document(sla={"rto": "PT4H"})
 
 
 def test_invalid_document_is_refused_by_field(draft: Revision, ann: Person) -> None:
@@ -127,8 +127,8 @@ def test_invalid_document_is_refused_by_field(draft: Revision, ann: Person) -> N
     assert Revision.objects.get().etag == draft.etag
 
 
-def test_index_matches_the_record(draft: Revision, ann: Person, catalog: landscape.Catalog) -> None:
-    document = landscape.build_document(
+def test_index_matches_the_record(draft: Revision, ann: Person, catalog: sample_data.Catalog) -> None:
+    document = sample_data.build_document(
         parties=[{"role": "consumer", "system": "order-service", "team": "checkout"}, {"system": "unknown-system"}],
         topics=[{"name": "orders.events", "kind": "topic", "broker": "kafka", "partitions": 12, "key": "tenantId"}],
         events=[{"name": "order.PLACED", "type": "com.example.order.placed", "published_by": "order-service"}],
@@ -217,7 +217,7 @@ def test_each_reviewed_text_has_its_own_version(review: Review, ann: Person) -> 
 def test_next_draft_copies_the_version_in_force(approved: Integration, ann: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
     assert (draft.version, draft.number, draft.based_on) == ("1.1", 2, approved.in_force)
-    assert draft.document == landscape.build_document()
+    assert draft.document == sample_data.build_document()
     assert not Contribution.objects.filter(revision=draft).exists()
     assert Integration.objects.get().current == draft
     assert IndexedParty.objects.filter(revision=draft).count() == 2
@@ -259,6 +259,6 @@ def test_draft_of_a_retired_integration_cannot_be_saved_or_submitted(
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Once more")
 
 
-def test_a_name_with_a_hidden_line_break_is_refused(catalog: landscape.Catalog, ann: Person) -> None:
+def test_a_name_with_a_hidden_line_break_is_refused(catalog: sample_data.Catalog, ann: Person) -> None:
     with pytest.raises(Invalid, match="one line"):
         integrations.create(name="Orders\rBcc: mallory@example.com", slug="orders", by=ann)

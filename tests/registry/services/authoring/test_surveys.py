@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry.models import Integration, Person, Survey, SurveyFinding
 from registry.services.authoring import integrations, lifecycle, rechecks, surveys
 from registry.tasks import survey as task
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 
 
@@ -24,7 +24,7 @@ def list_survey_findings() -> list[tuple[str, str, str, list[str]]]:
 
 
 @pytest.fixture
-def feeds(catalog: landscape.Catalog, ann: Person) -> list[Integration]:
+def feeds(catalog: sample_data.Catalog, ann: Person) -> list[Integration]:
     """Two integrations that describe the same topic differently."""
     return [
         integrations.create(

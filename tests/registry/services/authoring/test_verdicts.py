@@ -23,7 +23,7 @@ from registry.models import Description, Event, Integration, Notice, Organisatio
 from registry.services.authoring import consumers, integrations, readiness, revisions, verdicts
 from registry.services.importing import description_updates
 from registry.services.review import approvals, evidence, reviews, verification
-from tests import landscape, states
+from tests import sample_data, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing
 from tests.console.document.blocks import parse
@@ -120,10 +120,10 @@ def test_channel_of_a_frame_can_be_stated_but_not_changed(old, verdict):
 
 def test_required_header_that_is_added_in_the_editor_is_breaking():
     headers = ("contracts", 0, "operations", 0, "headers")
-    old = documents.parse(landscape.DOCUMENT)
+    old = documents.parse(sample_data.DOCUMENT)
     for is_required, verdict in ((True, "breaking"), (False, "harmless")):
         new_headers = [*documents.dump(old.contracts[0].operations[0].headers), {"name": "X", "required": is_required}]
-        new = documents.parse(edit(landscape.DOCUMENT, headers, new_headers))
+        new = documents.parse(edit(sample_data.DOCUMENT, headers, new_headers))
         assert judge_records(old, new).name == verdict
 
 
@@ -219,7 +219,7 @@ REFUNDS = edit(API, ("paths", "/refunds/{id}"), {"get": {"responses": {"200": {}
 
 def create_consumer(slug, path, author):
     document = edit(
-        landscape.DOCUMENT, ("contracts", 0, "operations"), [{"name": "call", "method": "GET", "path": path}]
+        sample_data.DOCUMENT, ("contracts", 0, "operations"), [{"name": "call", "method": "GET", "path": path}]
     )
     return integrations.create(name=slug.capitalize(), slug=slug, document=document, by=author)
 
@@ -258,7 +258,7 @@ def test_only_an_integration_that_lists_an_operation_is_said_to_use_it(
     judge_sync, ann, client, client_for, lists_operations
 ):
     operations = [{"name": "call", "method": "GET", "path": "/refunds/{id}"}] if lists_operations else []
-    document = edit(landscape.DOCUMENT, ("contracts", 0, "operations"), operations)
+    document = edit(sample_data.DOCUMENT, ("contracts", 0, "operations"), operations)
     integrations.create(name="Returns", slug="returns", document=document, by=ann)
     judge_sync(REFUNDS, API)
     [consumer] = client_for(ann).get(f"/api/v1{PAGES}/descriptions").json()["consumers"]
@@ -450,13 +450,15 @@ def test_preview_of_an_import_compares_the_descriptions(integration, ann):
 
 def test_external_users_do_not_learn_the_names_of_other_consumers(judge_sync, ann, catalog, client):
     document = edit(
-        landscape.DOCUMENT, ("contracts", 0, "operations"), [{"name": "call", "method": "GET", "path": "/refunds/{id}"}]
+        sample_data.DOCUMENT,
+        ("contracts", 0, "operations"),
+        [{"name": "call", "method": "GET", "path": "/refunds/{id}"}],
     )
     document["parties"][0] |= {"system": "returns-desk", "team": "platform"}
     document["contracts"][0]["consumer"] = "returns-desk"
     integrations.create(name="Returns", slug="returns", document=document, by=ann)
     judge_sync(REFUNDS, API)
-    erik = landscape.create_person("erik", "Erik Extern")
+    erik = sample_data.create_person("erik", "Erik Extern")
     erik.is_external = True
     erik.save()
     catalog.teams["checkout"].memberships.create(person=erik)

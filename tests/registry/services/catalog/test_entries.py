@@ -6,7 +6,7 @@ from registry.design.record import documents
 from registry.models import Event, IndexedParty, Integration, Membership, Person, ReleaseCounter, System, Team
 from registry.services.catalog import entries as catalogs
 from registry.support.errors import Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 
 pytestmark = pytest.mark.quick
@@ -71,7 +71,7 @@ def test_all_problems_are_reported_together(ada: Person) -> None:
     assert [problem.path for problem in refusal.value.problems] == ["name", "purpose", "slug", "position"]
 
 
-def test_only_catalog_names_used_by_the_record_are_loaded(catalog: landscape.Catalog) -> None:
+def test_only_catalog_names_used_by_the_record_are_loaded(catalog: sample_data.Catalog) -> None:
     parties = [{"system": "order-service", "team": "checkout"}, {"system": "order-servcie", "team": "chekout"}, {}]
     names = catalogs.load_catalog(documents.parse({"parties": parties}))
     assert (names.systems, names.teams, names.environments) == (

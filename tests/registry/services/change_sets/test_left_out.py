@@ -7,7 +7,7 @@ from registry.services.authoring import attachments, lifecycle, revisions
 from registry.services.catalog import entries
 from registry.services.change_sets import finishing, previews, proposing, reading
 from registry.services.set_up import organisation
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import add_region, get_contract, reword
 from tests.registry.services.change_sets.actions import API, SLUG, add_house_rule, submit
@@ -43,7 +43,7 @@ def test_a_finding_about_a_whole_part_cannot_be_fixed_by_a_value(approved, ann, 
 
 
 def test_the_author_does_not_approve_alone_if_the_preview_did_not_say_so(preview, ann, ada):
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)
     submit(preview, ann, password="ann")
     assert read_obstacle(preview) == "Its warnings, its files or its rule have changed since the preview."

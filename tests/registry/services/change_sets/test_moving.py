@@ -6,7 +6,7 @@ from registry.services.change_sets import moving
 from registry.services.change_sets.runs import Action
 from registry.services.live import overrides, releases
 from registry.support.errors import Conflict, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.change_sets.samples import production as production
 from tests.registry.services.change_sets.samples import staged as staged
 
@@ -23,7 +23,7 @@ def test_a_promotion_that_brings_other_changes_has_a_caution(staged, production)
 
 
 def test_a_promotion_during_an_override_has_a_caution(staged, production, approved):
-    oncall = landscape.create_person("otto", "Otto Oncall", group="on-call")
+    oncall = sample_data.create_person("otto", "Otto Oncall", group="on-call")
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(approved, production, patch=patch, minutes=9, reason="Down", by=oncall)
     [move] = moving.list_moves(staged, Action.PROMOTE, production)

@@ -11,14 +11,14 @@ from registry.services.background import acting
 from registry.services.catalog import entries
 from registry.services.change_sets import previews
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import add_house_rule, read_state, submit
 
 
 @pytest.fixture
 def bob(preview):
-    return landscape.create_person("bob", "Bob Baker", group="lead-architects")
+    return sample_data.create_person("bob", "Bob Baker", group="lead-architects")
 
 
 @pytest.mark.parametrize("username", ["ann", "zoe"])

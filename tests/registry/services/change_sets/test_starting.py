@@ -5,7 +5,7 @@ import pytest
 from registry.models import AccessPolicy, ChangeSet
 from registry.services.change_sets import finishing, proposing, starting
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.change_sets import steps
 from tests.registry.services.change_sets.actions import API, SLUG
 from tests.registry.services.change_sets.samples import FACT
@@ -40,7 +40,7 @@ def test_an_invalid_source_is_refused(catalog, ann, source, message):
 
 def test_the_draft_of_other_teams_is_no_source(approved):
     AccessPolicy.objects.update(is_strict=True)
-    stranger = landscape.create_person("bob", "Bob Baker", group="architects")
+    stranger = sample_data.create_person("bob", "Bob Baker", group="architects")
     with pytest.raises(NotAllowed, match="belongs to other teams"):
         steps.start(stranger, draft=SLUG)
 

@@ -14,7 +14,7 @@ from django.db import transaction
 from registry.models import System, Team
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, uploads
-from tests.landscape import get_group
+from tests.sample_data import get_group
 from tests.sheets import plan_sheet
 
 IMPORTS = Path(__file__).with_name("imported_sheets.json.xz")

@@ -22,8 +22,8 @@ from registry.services.catalog import entries as catalogs
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 from registry.support.errors import Invalid
-from tests.landscape import Catalog
 from tests.queries import QueryLimit
+from tests.sample_data import Catalog
 
 NOW = datetime(2026, 11, 24, 12, 0, 10, tzinfo=UTC)
 SLUG = "orders-to-payments"

@@ -12,7 +12,7 @@ from registry.services.live import overrides, releases, safeguard, schedules
 from registry.services.live.instances import Refusal
 from registry.services.live.plans.loading import load_state
 from registry.services.review import submitting
-from tests import landscape, letters, states
+from tests import letters, sample_data, states
 from tests.registry.services.live import safeguarded
 from tests.registry.services.live.live_steps import PATCH, approve_next, check_release
 from tests.registry.services.live.watching import fleet as fleet
@@ -29,7 +29,7 @@ def submit(draft, by):
 @states.shared_fixture
 def neighbour(fleet, ann, sign):
     """A second integration, whose 1.0 is the newest release in each environment."""
-    created = integrations.create(name="Refunds", slug="refunds", document=landscape.build_document(), by=ann)
+    created = integrations.create(name="Refunds", slug="refunds", document=sample_data.build_document(), by=ann)
     return states.approve(submit(created.current, ann), sign)
 
 

@@ -12,7 +12,7 @@ from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Override, Person, Release
 from registry.services.live import overrides, releases
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.live.live_steps import PATCH, approve_next
 
 
@@ -47,7 +47,7 @@ def test_override_is_a_marked_release_with_patched_values(
     contract = body["contracts"]["payments-api"]
     assert contract["circuit_breaker"]["forced"] == "open"
     assert (contract["retry"]["max_retries"], contract["retry"].get("delays_ms", [])) == (0, [])
-    assert contract["timeouts"] == landscape.DOCUMENT["contracts"][0]["policy"]["timeouts"]
+    assert contract["timeouts"] == sample_data.DOCUMENT["contracts"][0]["policy"]["timeouts"]
     assert override.expires_at - override.begun_at == timedelta(hours=1)
     release = Release.objects.get(environment=production, number=2)
     assert (release.kind, release.released_by, release.override, release.reason) == (

@@ -15,8 +15,8 @@ from registry.services.gates.checks import is_possible
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, IntegrationReport, Refusal
 from tests import letters
-from tests.landscape import Catalog
 from tests.registry.services.live.live_steps import PATCH, check_release, get_states
+from tests.sample_data import Catalog
 
 SLUG = "orders-to-payments"
 

@@ -15,7 +15,7 @@ from registry.services.live import releases
 from registry.services.review import submitting
 from registry.support import signing
 from registry.support.errors import NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 
 
@@ -50,7 +50,7 @@ def test_each_environment_is_served_its_own_values(approved: Integration) -> Non
         for release in Release.objects.select_related("environment")
     }
     assert endpoints == {
-        base_url["environment"]: base_url["url"] for base_url in landscape.DOCUMENT["contracts"][0]["base_urls"]
+        base_url["environment"]: base_url["url"] for base_url in sample_data.DOCUMENT["contracts"][0]["base_urls"]
     }
 
 
@@ -108,7 +108,7 @@ def list_served() -> set[tuple[str, str, bool]]:
 
 
 def test_rollback_is_shown_and_notifies_the_teams(
-    approved: Integration, ann: Person, zoe: Person, sign: landscape.Signs
+    approved: Integration, ann: Person, zoe: Person, sign: sample_data.Signs
 ) -> None:
     draft = revisions.start_draft(approved, by=ann)
     draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)

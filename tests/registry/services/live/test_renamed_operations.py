@@ -6,7 +6,7 @@ import pytest
 
 from registry.models import Notice
 from registry.services.live import overrides, releases
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.registry.services.live.live_steps import approve_next
 
@@ -15,7 +15,7 @@ PATCH = {"contracts": {"payments-api": {"operations": {"export": {"timeouts": {"
 
 
 def build_contract(paths):
-    [contract] = landscape.build_document()["contracts"]
+    [contract] = sample_data.build_document()["contracts"]
     for name, path in paths.items():
         contract["operations"].append({"name": name, "method": "GET", "path": path, "responses": [{"status": 204}]})
     contract["policy"]["operations"] = [{"operation": name, "timeouts": {"total_ms": 20_000}} for name in paths]
@@ -24,7 +24,7 @@ def build_contract(paths):
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(contracts=[build_contract(PATHS)])
+    return sample_data.build_document(contracts=[build_contract(PATHS)])
 
 
 @pytest.fixture

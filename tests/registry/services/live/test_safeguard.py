@@ -12,7 +12,7 @@ from registry.models import Alert, Environment, Event, Integration, Notice, Pers
 from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
 from registry.services.review import submitting
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.registry.services.live.safeguarded import report
@@ -33,13 +33,13 @@ def design_document(roll_back_on_alert: bool) -> dict[str, Any]:
     latency = {"name": "integration_latency_p99_ms", "condition": "above", "threshold": "900", "lasting": "PT5M"}
     latency |= {"type": "histogram", "unit": "ms", "severity": "critical"}
     route = {"condition": "Latency", "channel": "pagerduty", "target": "on-call", "escalation": "At once"}
-    return landscape.build_document(
+    return sample_data.build_document(
         monitoring={"roll_back_on_alert": roll_back_on_alert, "metrics": [latency], "alert_routes": [route]}
     )
 
 
 @shared_fixture
-def second(just_now: None, approved: Integration, ann: Person, sign: landscape.Signs) -> Integration:
+def second(just_now: None, approved: Integration, ann: Person, sign: sample_data.Signs) -> Integration:
     """The integration, which now serves version 1.1."""
     draft = revisions.start_draft(approved, by=ann)
     draft = save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
@@ -185,7 +185,7 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
 
 @WITH_ROLL_BACK
 def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
-    approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: landscape.Signs
+    approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: sample_data.Signs
 ) -> None:
     for rto in ("PT4H", "PT5H"):
         draft = revisions.start_draft(approved, by=ann)

@@ -20,7 +20,7 @@ from registry.outgoing import probes
 from registry.services.monitoring import check_credentials, synthetic_runs
 from registry.services.monitoring.disruptions.announcing import announce
 from registry.support.errors import Invalid
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.registry.services.monitoring.pipeline import API, Pipeline, run_again
 
@@ -77,7 +77,7 @@ provider, issuer, stranger = (pytest.fixture(serve, name=name) for name in ("pro
 
 @pytest.fixture
 def design_document(provider, issuer):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     for base_url in contract["base_urls"]:
         if base_url["environment"] == "production":

@@ -12,7 +12,7 @@ from registry.services.authoring import lifecycle
 from registry.services.catalog import entries
 from registry.services.live import releases
 from registry.services.monitoring import synthetic_checks, synthetic_runs
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.registry.services.monitoring.pipeline import API, Pipeline, hold_production, serve
 
@@ -46,7 +46,7 @@ def provider(settings, monkeypatch):
 
 @pytest.fixture
 def design_document(provider):
-    document = landscape.build_document()
+    document = sample_data.build_document()
     with serve(provider.respond) as url:
         for base_url in document["contracts"][0]["base_urls"]:
             base_url["url"] = f"{url}/{base_url['environment']}"

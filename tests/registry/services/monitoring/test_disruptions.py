@@ -35,7 +35,7 @@ from registry.services.live import instances, overrides
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import outages, synthetic_runs
 from registry.services.monitoring.disruptions import announcing
-from tests import landscape, letters, states
+from tests import letters, sample_data, states
 from tests.alerting import versions
 from tests.console.browsing import sign_in
 from tests.queries import QueryLimit
@@ -93,7 +93,7 @@ def fleet(approved, monkeypatch):
 @pytest.fixture
 def approve(ann, sign):
     def approve(slug, owner=None):
-        integration = integrations.create(name=slug.title(), slug=slug, document=landscape.build_document(), by=ann)
+        integration = integrations.create(name=slug.title(), slug=slug, document=sample_data.build_document(), by=ann)
         assert integration.current
         integration = states.approve(states.submit(integration.current, by=ann), sign)
         integration.owner = owner
@@ -349,7 +349,7 @@ def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, mo
 
 
 def test_calls_above_the_signed_level_are_only_better(fleet, cora, ann, sign):
-    versions.approve(landscape.build_document(sla={"error_rate_percent": "0.1"}), ann, sign)
+    versions.approve(sample_data.build_document(sla={"error_rate_percent": "0.1"}), ann, sign)
     fleet.run(2, BAD)
     fleet.run(16, (100, 4))
     assert list_notices(cora) == [BROKEN, "Better, but above the signed level: Payment Service in Production"]

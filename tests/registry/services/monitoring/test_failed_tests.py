@@ -16,7 +16,7 @@ from registry.models import Event, Integration, Person, System, to_version
 from registry.services.authoring import corrections
 from registry.services.monitoring import failed_tests, junit_reports, scenario_results
 from registry.support.errors import Conflict, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.registry.services.monitoring.pipeline import API, Pipeline, add_operation, fix_typo, hold_production
 from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
@@ -28,7 +28,7 @@ RUNS = ("card-passes", "card-fails", "card-flaky", "card-crashes", "cash-passes"
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(testing={"scenarios": SCENARIOS[:1]})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS[:1]})
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from registry.models import Revision, ScenarioResult
 from registry.services.authoring import corrections
 from registry.services.live import effective_results
 from registry.services.monitoring import scenario_results
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit
 from tests.registry.services.monitoring.pipeline import API, Pipeline, add_operation, fix_typo, hold_production
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(testing={"scenarios": SCENARIOS})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS})
 
 
 @pytest.fixture

@@ -16,7 +16,7 @@ from registry.services.gates import release_checks
 from registry.services.live import pact_status
 from registry.services.live.effective_results import load_version_results
 from registry.services.monitoring import pact_broker, scenario_results
-from tests import background, landscape
+from tests import background, sample_data
 from tests.console.browsing import sign_in, text
 
 TITLE = "Pact of order-service with payment-service"
@@ -24,7 +24,7 @@ TITLE = "Pact of order-service with payment-service"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    document = landscape.build_document(testing={"pact": {"broker_url": "https://pact.example.com/"}}, events=[])
+    document = sample_data.build_document(testing={"pact": {"broker_url": "https://pact.example.com/"}}, events=[])
     [contract] = document["contracts"]
     contract["operations"][0]["responses"] = [{"status": 201}]
     return document
@@ -156,7 +156,7 @@ def test_other_answers_change_nothing(
         pact_broker.read(approved)
 
 
-@pytest.mark.parametrize("design_document", [landscape.build_document()], ids=["no broker"])
+@pytest.mark.parametrize("design_document", [sample_data.build_document()], ids=["no broker"])
 def test_records_without_a_broker_are_not_read(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
     requests = stub_broker(monkeypatch, 200, '{"matrix": []}')
     assert background.read_pact_brokers() == 0

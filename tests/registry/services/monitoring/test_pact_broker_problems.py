@@ -8,7 +8,7 @@ import pytest
 
 from registry.services.background import back_off
 from registry.services.live import pact_status
-from tests import background, landscape
+from tests import background, sample_data
 
 
 class Broker(HTTPServer):
@@ -48,7 +48,7 @@ def broker(server, settings, tmp_path, empty_cache):
 @pytest.fixture
 def design_document(server):
     pact = {"broker_url": f"http://127.0.0.1:{server.server_port}"}
-    document = landscape.build_document(testing={"pact": pact}, events=[])
+    document = sample_data.build_document(testing={"pact": pact}, events=[])
     document["contracts"][0]["operations"][0]["responses"] = [{"status": 201}]
     return document
 

@@ -10,7 +10,7 @@ import pytest
 from django.utils import timezone
 
 from registry.services.monitoring import scenario_results
-from tests import background, landscape
+from tests import background, sample_data
 from tests.registry.services.monitoring.pipeline import Pipeline, add_operation, fix_typo, hold_production, serve
 
 pytestmark = pytest.mark.slow
@@ -55,7 +55,7 @@ def broker(settings, empty_cache):
 @pytest.fixture
 def design_document(broker):
     with serve(broker.respond) as url:
-        yield landscape.build_document(testing={"pact": {"broker_url": url}})
+        yield sample_data.build_document(testing={"pact": {"broker_url": url}})
 
 
 @pytest.fixture

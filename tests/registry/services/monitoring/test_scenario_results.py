@@ -13,14 +13,14 @@ from registry.services.live.effective_results import load_version_results
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import ReportedResult
 from registry.support.errors import Invalid, NotAllowed
-from tests import landscape
-from tests.landscape import Catalog
+from tests import sample_data
 from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
+from tests.sample_data import Catalog
 
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return landscape.build_document(testing={"scenarios": SCENARIOS})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS})
 
 
 def report(revision: Revision, *results: ReportedResult, by: Any) -> None:
@@ -108,7 +108,7 @@ def test_results_carry_forward_but_not_backward(approved: Integration, ann: Pers
 
 @pytest.mark.slow
 def test_result_for_a_reviewed_text_counts_after_approval(
-    review: Review, draft: Revision, ann: Person, sign: landscape.Signs
+    review: Review, draft: Revision, ann: Person, sign: sample_data.Signs
 ) -> None:
     report(draft, ReportedResult(PAID, "passed"), by=ann)
     sign(review)

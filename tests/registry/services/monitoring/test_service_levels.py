@@ -11,8 +11,8 @@ from registry.delivery.reports import LATENCY_BUCKETS_MS, Counters, WholeCalls
 from registry.models import Integration, TrafficSnapshot, TrafficTotal
 from registry.models.monitoring import history
 from registry.services.monitoring import sampling
-from tests.landscape import Catalog
 from tests.reporting import send_report
+from tests.sample_data import Catalog
 
 pytestmark = pytest.mark.quick
 

@@ -21,9 +21,9 @@ from registry.outgoing import probes
 from registry.services.gates import release_checks
 from registry.services.monitoring import synthetic_checks, synthetic_runs
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape, letters
-from tests.landscape import Catalog
+from tests import letters, sample_data
 from tests.registry.services.monitoring.pipeline import run_again
+from tests.sample_data import Catalog
 
 pytestmark = pytest.mark.quick
 
@@ -73,7 +73,7 @@ def provider(server: Provider, settings: Any, monkeypatch: pytest.MonkeyPatch) -
 
 @pytest.fixture
 def design_document(provider: Provider) -> dict[str, Any]:
-    document = landscape.build_document()
+    document = sample_data.build_document()
     [contract] = document["contracts"]
     schema = json.dumps({"type": "object", "properties": {"state": {"enum": ["captured", "failed"]}}})
     responses = [{"status": 200, "body_schema": schema, "body_example": '{"state": "captured"}'}]
@@ -219,7 +219,7 @@ def build_amqp_document() -> dict[str, Any]:
     document = letters.build_document()
     published = {"name": "published", "protocol": "amqp", "definition": {"exchange": "orders", "routing_key": "a"}}
     document["contracts"] = [
-        landscape.build_document()["contracts"][0] | published | {"base_urls": [], "operations": []}
+        sample_data.build_document()["contracts"][0] | published | {"base_urls": [], "operations": []}
     ]
     document["overview"]["type"] = "asynchronous"
     return document

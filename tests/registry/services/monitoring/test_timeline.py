@@ -9,7 +9,7 @@ from registry.models import Alert, Integration, Person, SyntheticCheckOutage
 from registry.services.live import overrides
 from registry.services.monitoring import synthetic_checks, timeline
 from registry.support import shortening
-from tests.landscape import Catalog
+from tests.sample_data import Catalog
 
 
 def test_releases_overrides_alerts_and_outages_are_in_order(

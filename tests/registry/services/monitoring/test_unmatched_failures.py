@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.models import FailedTest, Integration, System, to_version
 from registry.services.monitoring import junit_reports
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.monitoring.pipeline import API, Pipeline
 from tests.registry.services.monitoring.sample_scenarios import PAID, SCENARIOS
 
@@ -21,7 +21,7 @@ KEY_OF_ROUNDING = "4e223becd581009233fdbf91058893761b76278c82930d5dda557d662ad48
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(testing={"scenarios": SCENARIOS[:1]})
+    return sample_data.build_document(testing={"scenarios": SCENARIOS[:1]})
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.notifications import override_notices
 from registry.services.review import reminders, reviews, submitting
-from tests import landscape
+from tests import sample_data
 from tests.alerting import versions
 from tests.change_sets.steps import deliver_mails
 from tests.registry.services.review.signing_steps import submit
@@ -46,7 +46,7 @@ def test_a_signer_is_asked_once_and_only_while_the_review_waits(ann, cora, sign,
 @pytest.mark.parametrize("is_released", [False, True])
 def test_a_task_that_is_done_is_not_mailed(ann, zoe, sign, is_released):
     versions.require_promotion()
-    versions.approve(landscape.build_document(sla={"latency_p99_ms": 700}), ann, sign)
+    versions.approve(sample_data.build_document(sla={"latency_p99_ms": 700}), ann, sign)
     announcing.announce()
     if is_released:
         versions.promote(zoe)
@@ -68,7 +68,7 @@ def test_the_most_urgent_request_gives_the_subject(approved, catalog, ann, cora,
 
 def test_publishing_an_older_version_tells_the_people_of_a_rollback(approved, catalog, ann, zoe, sign):
     first = approved.in_force
-    versions.approve(landscape.build_document(), ann, sign)
+    versions.approve(sample_data.build_document(), ann, sign)
     first.refresh_from_db()
     releases.publish(first, catalog.environments["staging"], by=zoe)
     assert not Event.objects.filter(kind="release.rolled_back").exists()
@@ -79,7 +79,7 @@ def test_publishing_an_older_version_tells_the_people_of_a_rollback(approved, ca
 
 @pytest.mark.parametrize("is_undone", [False, True])
 def test_the_mail_of_a_rollback_says_if_it_was_undone(catalog, ann, zoe, cora, sign, is_undone):
-    second = versions.approve(landscape.build_document(), ann, sign)
+    second = versions.approve(sample_data.build_document(), ann, sign)
     versions.roll_back_to_first(zoe)
     if is_undone:
         releases.publish(second, catalog.environments["production"], by=zoe)

@@ -4,10 +4,10 @@ from registry.access import permissions
 from registry.models import FIVE_ROLES, Integration, Review
 from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
-from tests import landscape
+from tests import sample_data
 
 ALL_FIVE: dict[str, int] = dict.fromkeys(FIVE_ROLES, 1)
-CONSUMER, PROVIDER = landscape.DOCUMENT["parties"]
+CONSUMER, PROVIDER = sample_data.DOCUMENT["parties"]
 
 
 def submit(author, **sections):

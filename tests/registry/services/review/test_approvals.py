@@ -26,7 +26,7 @@ from registry.services.accounts import delegations, people
 from registry.services.review import approvals, reviews, submitting
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 from tests.registry.services.review.delegating import delegate
 
@@ -111,7 +111,7 @@ def test_two_approvers_are_two_people(
     draft: Revision, ann: Person, ivy: Person, zoe: Person, ada: Person, mallory: Person
 ) -> None:
     save_rule(ada, minimums=LIGHT | {"approver": 2})
-    mallory.groups.add(landscape.get_group("approvers"))
+    mallory.groups.add(sample_data.get_group("approvers"))
     review = submit(draft, ann)
     sign_as(review, "author", ann)
     sign_as(review, "platform", ivy)
@@ -161,7 +161,7 @@ def test_a_delegate_signs_in_the_holders_name_and_both_are_printed(
 
 
 def test_a_delegation_gives_no_second_role(
-    review: Review, catalog: landscape.Catalog, cora: Person, paul: Person, mia: Person
+    review: Review, catalog: sample_data.Catalog, cora: Person, paul: Person, mia: Person
 ) -> None:
     """cora leads both teams and delegates to mia. paul also delegates to mia."""
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
@@ -178,9 +178,9 @@ def test_a_delegation_gives_no_second_role(
 
 
 def test_delegate_cannot_approve_own_edits(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
-    mia.groups.add(landscape.get_group("approvers"))
+    mia.groups.add(sample_data.get_group("approvers"))
     for person in (zoe, mia):
-        person.groups.add(landscape.get_group("lead-architects"))
+        person.groups.add(sample_data.get_group("lead-architects"))
     delegate(zoe, mia)
     draft = save_section(draft, "sla", {"rto": "PT4H"}, by=mia, if_match=draft.etag)
     review = submit(draft, ann)
@@ -190,7 +190,7 @@ def test_delegate_cannot_approve_own_edits(draft: Revision, ann: Person, zoe: Pe
 
 
 def test_submitters_roles_cannot_be_delegated(
-    draft: Revision, ann: Person, catalog: landscape.Catalog, mia: Person
+    draft: Revision, ann: Person, catalog: sample_data.Catalog, mia: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=ann, is_lead=True)
     delegate(ann, mia)
@@ -257,12 +257,12 @@ def test_a_deputy_needs_the_right_they_use(
 
 
 def test_only_people_who_may_sign_are_offered_as_deputies(
-    catalog: landscape.Catalog, cora: Person, paul: Person, ivy: Person, zoe: Person, mia: Person, mallory: Person
+    catalog: sample_data.Catalog, cora: Person, paul: Person, ivy: Person, zoe: Person, mia: Person, mallory: Person
 ) -> None:
     def list_deputies(holder: Person) -> set[str]:
         return {person.username for person in permissions.select_deputies(holder)}
 
-    mallory.groups.add(landscape.get_group("approvers"))
+    mallory.groups.add(sample_data.get_group("approvers"))
     assert (list_deputies(cora), list_deputies(paul)) == ({"paul", "ivy", "mia"}, {"cora", "ivy"})
     assert (list_deputies(zoe), list_deputies(ivy), list_deputies(mia)) == ({"mallory"}, {"cora", "paul"}, set())
 
@@ -320,7 +320,7 @@ def test_signature_is_carried_over_if_its_sections_are_unchanged(
 
 
 def test_only_the_signer_can_carry_over_a_signature(
-    review: Review, ann: Person, cora: Person, catalog: landscape.Catalog, mallory: Person, sign: Sign
+    review: Review, ann: Person, cora: Person, catalog: sample_data.Catalog, mallory: Person, sign: Sign
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
     sign(review, "consumer_lead")

@@ -14,7 +14,7 @@ from registry.services.importing import record_plans
 from registry.services.review import applying, approvals, reviews, submitting
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.review.rewording import build_record_with_warnings, build_rest_record, reword, save
 from tests.registry.services.review.signing_steps import ALL_FIVE, sign_as, submit
 
@@ -28,7 +28,7 @@ def new_rules(ada):
 
 @pytest.fixture
 def alone(new_rules, ann, ada):
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)
 
 

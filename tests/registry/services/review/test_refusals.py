@@ -10,7 +10,7 @@ from registry.services.importing.record_plans import PlanRequest
 from registry.services.live.forecasts import forecast_approval
 from registry.services.review import applying, approvals, invitations, obstacles, quick_changes, reviews
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
-from tests import landscape
+from tests import sample_data
 from tests.registry.services.review.delegating import delegate
 from tests.registry.services.review.signing_steps import sign_as, submit
 
@@ -81,7 +81,7 @@ def test_settings_that_are_too_large_to_serve_are_not_submitted(draft, ann, monk
 
 
 def build_request():
-    return PlanRequest({FILE: yaml.safe_dump(landscape.build_document(sla={"rto": "PT1H"}))}, submit=True, force=True)
+    return PlanRequest({FILE: yaml.safe_dump(sample_data.build_document(sla={"rto": "PT1H"}))}, submit=True, force=True)
 
 
 def test_only_architects_apply_files(draft, zoe):

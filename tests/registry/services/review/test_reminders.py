@@ -12,7 +12,7 @@ from registry.services.accounts import delegations
 from registry.services.catalog import entries as catalogs
 from registry.services.notifications import notices, review_notices
 from registry.services.review import reminders, reviews
-from tests import landscape
+from tests import sample_data
 
 
 @pytest.fixture(autouse=True)
@@ -61,7 +61,7 @@ def test_missing_signers_are_reminded_every_three_days(review: Review, zoe: Pers
 
 
 def test_overdue_review_is_escalated_to_other_team_members(
-    review: Review, catalog: landscape.Catalog, mallory: Person, zoe: Person, sign: Callable[..., None]
+    review: Review, catalog: sample_data.Catalog, mallory: Person, zoe: Person, sign: Callable[..., None]
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=mallory)
     sign(review, "consumer_lead")
@@ -98,7 +98,7 @@ def list_unread(person: Person) -> list[str]:
 
 
 def test_signature_request_is_marked_read_after_signing_or_withdrawal(
-    review: Review, ann: Person, cora: Person, paul: Person, sign: landscape.Signs
+    review: Review, ann: Person, cora: Person, paul: Person, sign: sample_data.Signs
 ) -> None:
     assert list_unread(cora) == list_unread(paul) == ["review.opened"]
     sign(review, "consumer_lead")
@@ -108,7 +108,7 @@ def test_signature_request_is_marked_read_after_signing_or_withdrawal(
 
 
 def test_lead_added_during_a_review_is_notified(
-    review: Review, catalog: landscape.Catalog, ada: Person, mallory: Person
+    review: Review, catalog: sample_data.Catalog, ada: Person, mallory: Person
 ) -> None:
     catalogs.save_team(slug="checkout", name="Checkout", members=[mallory], by=ada)
     assert list_unread(mallory) == []
@@ -117,7 +117,7 @@ def test_lead_added_during_a_review_is_notified(
 
 
 def test_signer_is_not_asked_again_for_another_role(
-    review: Review, catalog: landscape.Catalog, cora: Person, sign: landscape.Signs
+    review: Review, catalog: sample_data.Catalog, cora: Person, sign: sample_data.Signs
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
     assert cora in review_notices.list_requested_signers(review)

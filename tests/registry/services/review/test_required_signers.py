@@ -12,7 +12,7 @@ from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.review import approvals
 from registry.support.errors import NotAllowed
-from tests import landscape, letters
+from tests import letters, sample_data
 from tests.drafts import save_section
 from tests.registry.services.review.signing_steps import ALL_FIVE, CONSUMER, PROVIDER, find_waiting, sign_as, submit
 
@@ -23,7 +23,7 @@ REVIEW_PAGE = "/integrations/orders-to-payments/review/"
 @pytest.fixture
 def tess(catalog, ada):
     """The lead of the team treasury, which owns the system ledger."""
-    lead = landscape.create_person("tess", "Tess Trent")
+    lead = sample_data.create_person("tess", "Tess Trent")
     team = entries.save_team(slug="treasury", name="Treasury", leads=[lead], by=ada)
     entries.save_system(slug="ledger", name="Ledger", team=team, by=ada)
     return lead
@@ -68,7 +68,7 @@ def test_owner_in_the_catalog_signs_instead_of_the_named_team(draft, ann, paul, 
 
 
 def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess, sign, client):
-    second_lead = landscape.create_person("tom", "Tom Trent")
+    second_lead = sample_data.create_person("tom", "Tom Trent")
     Membership.objects.create(team=Team.objects.get(slug="treasury"), person=second_lead, is_lead=True)
     give_payments_to_treasury()
     review = submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}])
@@ -95,7 +95,7 @@ def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, p
 def test_spare_signature_can_come_from_a_team_that_has_signed(approved, ann, ada, paul, tess):
     approvals.save_rule(name="Three", weight=10, minimums={"author": 1, "provider_lead": 3, "approver": 1}, by=ada)
     team = Team.objects.get(slug="treasury")
-    others = [landscape.create_person(name, name.title()) for name in ("tom", "tim")]
+    others = [sample_data.create_person(name, name.title()) for name in ("tom", "tim")]
     Membership.objects.bulk_create(Membership(team=team, person=person, is_lead=True) for person in others)
     review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
     sign_as(review, "provider_lead", tess)
@@ -144,7 +144,7 @@ def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(dra
     monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     sign(submit(ann, overview=draft.document["overview"] | {"criticality": "critical"}))
     lowered = revisions.start_draft(Integration.objects.get(), by=ann)
-    revisions.save(lowered, landscape.build_document(), by=ann, if_match=lowered.etag)
+    revisions.save(lowered, sample_data.build_document(), by=ann, if_match=lowered.etag)
     source = letters.create_source(Integration.objects.get(), letters.create_broker(catalog.environments["production"]))
     assert letters.get_integration(source).criticality == "low"
     assert second_person.explain_for_discard(source, 1, by=ann) == "Orders to payments is critical"

@@ -25,7 +25,7 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.review import proposals, reviews, submitting, threads
 from registry.support import signing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
-from tests import landscape
+from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
 
@@ -148,13 +148,15 @@ def test_superusers_and_administrators_have_no_other_review_rights(
     assert SignOff.objects.filter(voided_at=None).count() == 1
 
 
-def test_ordinary_member_cannot_sign_for_the_team(review: Review, catalog: landscape.Catalog, mallory: Person) -> None:
+def test_ordinary_member_cannot_sign_for_the_team(
+    review: Review, catalog: sample_data.Catalog, mallory: Person
+) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory)
     with pytest.raises(NotAllowed, match="Only a lead of the consumer's team signs this"):
         reviews.sign(review, role="consumer_lead", by=mallory, password="mallory", seen_hash=review.content_hash)
 
 
-def test_nobody_signs_for_two_roles(review: Review, catalog: landscape.Catalog, cora: Person) -> None:
+def test_nobody_signs_for_two_roles(review: Review, catalog: sample_data.Catalog, cora: Person) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
     reviews.sign(review, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
     with pytest.raises(NotAllowed, match="No one can sign for two roles"):
@@ -165,8 +167,8 @@ def test_contributor_since_the_last_approval_cannot_approve(
     draft: Revision, ann: Person, zoe: Person, ada: Person
 ) -> None:
     """ann edits, zoe edits and ann submits. zoe is an approver, but can't approve her own changes."""
-    zoe.groups.add(landscape.get_group("lead-architects"))
-    ada.groups.add(landscape.get_group("approvers"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
+    ada.groups.add(sample_data.get_group("approvers"))
     draft = save_section(draft, "sla", {"rto": "PT4H"}, by=zoe, if_match=draft.etag)
     draft = save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
@@ -185,7 +187,7 @@ def restore_the_first(draft: Revision, by: Person) -> object:
 WAYS_TO_WRITE: dict[str, Callable[[Revision, Person], object]] = {
     "a section": lambda draft, by: save_section(draft, "sla", {"rto": "PT4H"}, by=by, if_match=draft.etag),
     "the whole document": lambda draft, by: revisions.save(
-        draft, landscape.build_document(sla={"rto": "PT4H"}), by=by, if_match=draft.etag
+        draft, sample_data.build_document(sla={"rto": "PT4H"}), by=by, if_match=draft.etag
     ),
     "an older version": restore_the_first,
 }
@@ -196,7 +198,7 @@ def test_contributor_to_any_earlier_round_cannot_approve(
     review: Review, ann: Person, zoe: Person, write: Callable[[Revision, Person], object]
 ) -> None:
     """This also applies if nothing of the text remains, and another user edited and submitted it afterwards."""
-    zoe.groups.add(landscape.get_group("lead-architects"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
     for rto in ("PT8H", "PT9H"):
         reviews.withdraw(review, by=ann, reason="Better")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
@@ -211,7 +213,7 @@ def test_contributor_to_any_earlier_round_cannot_approve(
 
 
 def test_accepting_a_proposal_counts_as_a_contribution(review: Review, cora: Person, zoe: Person) -> None:
-    zoe.groups.add(landscape.get_group("lead-architects"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
     thread = threads.open_thread(review.revision, path="sla.rto", text="", proposal="PT2H", by=cora)
     proposals.accept(thread.comments.get(), by=zoe)
     after = Review.objects.open().get(revision=review.revision)
@@ -223,8 +225,8 @@ def test_accepting_a_proposal_counts_as_a_contribution(review: Review, cora: Per
 def test_contributor_before_the_last_approval_can_approve(
     approved: Integration, sign: Sign, ann: Person, zoe: Person, ada: Person
 ) -> None:
-    zoe.groups.add(landscape.get_group("lead-architects"))
-    ada.groups.add(landscape.get_group("approvers"))
+    zoe.groups.add(sample_data.get_group("lead-architects"))
+    ada.groups.add(sample_data.get_group("approvers"))
     first = _submit_next_review(approved, zoe, submit=ann)
     sign(first, "author", "consumer_lead", "provider_lead", "platform")
     reviews.sign(first, role="approver", by=ada, password="ada", seen_hash=first.content_hash)
@@ -328,7 +330,7 @@ def test_approval_bumps_major_or_minor_version_by_kind_of_change(
     approved: Integration, sign: Sign, ann: Person, contract: dict[str, object], version: str
 ) -> None:
     draft = revisions.start_draft(approved, by=ann)
-    contracts = [landscape.DOCUMENT["contracts"][0] | contract]
+    contracts = [sample_data.DOCUMENT["contracts"][0] | contract]
     draft = save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
     approved.refresh_from_db()

@@ -16,7 +16,7 @@ from registry.services.review import approvals, reviews, verification
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
 from tests.registry.services.review.signing_steps import (
@@ -34,7 +34,7 @@ TEAMLESS_PROVIDER = {name: text for name, text in PROVIDER.items() if name != "t
 
 @pytest.fixture
 def alone(draft, ann, ada):
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
 
 
@@ -96,7 +96,7 @@ def test_an_open_review_is_not_approved_alone_after_the_mode_ends(alone, ann, ad
 
 def test_an_open_review_is_not_approved_alone_without_the_right_to_approve(alone, ann):
     review = submit(ann)
-    ann.groups.remove(landscape.get_group("approvers"))
+    ann.groups.remove(sample_data.get_group("approvers"))
     with pytest.raises(NotAllowed, match="Only approvers can approve alone"):
         sign_as(review, "author", ann)
 

@@ -21,7 +21,7 @@ from registry.models import (
 from registry.services.authoring import integrations
 from registry.services.review import pending, proposals, reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed
-from tests import landscape
+from tests import sample_data
 from tests.states import shared_fixture
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
@@ -165,7 +165,7 @@ def test_only_the_author_revises_a_text_in_review(review: Review, cora: Person) 
 
 @shared_fixture
 def other_draft(review, ann):
-    return integrations.create(name="Refunds", slug="refunds", document=landscape.build_document(), by=ann).current
+    return integrations.create(name="Refunds", slug="refunds", document=sample_data.build_document(), by=ann).current
 
 
 def test_an_approval_leaves_the_threads_of_another_integration_open(review, other_draft, zoe, sign):
@@ -182,7 +182,7 @@ def test_an_approval_leaves_the_comments_on_another_integration_pending(review, 
 
 
 def test_an_approver_does_not_resolve_an_objection_to_their_own_text(review, ann, cora):
-    ann.groups.add(landscape.get_group("approvers"))
+    ann.groups.add(sample_data.get_group("approvers"))
     thread = open_thread(review, cora)
     with pytest.raises(NotAllowed):
         threads.resolve(thread, by=Person.objects.get(pk=ann.pk))

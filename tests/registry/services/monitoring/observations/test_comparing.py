@@ -29,7 +29,7 @@ from registry.services.live.plans.state import RolloutOptions
 from registry.services.monitoring import designs, sampling
 from registry.services.monitoring.observations import adopting, comparing, drafts, name_rules
 from registry.support.errors import Conflict
-from tests import landscape, states
+from tests import sample_data, states
 from tests.registry.formats.monitoring import tools
 from tests.registry.services.live.live_steps import approve_next
 from tests.reporting import report_minutes
@@ -49,7 +49,7 @@ METRICS = [
 @pytest.fixture
 def design_document():
     sla = {"latency_p99_ms": 1_000, "error_rate_percent": "1", "availability_percent": "99"}
-    return landscape.build_document(
+    return sample_data.build_document(
         sla=sla,
         monitoring={
             "metrics": METRICS,
@@ -136,7 +136,7 @@ def test_slow_calls_may_belong_to_an_operation_with_its_own_timeouts(approved, a
 
 @pytest.mark.slow
 def test_contracts_between_the_same_systems_are_not_compared(ann, sign):
-    twin = integrations.create(name="Twin", slug="twin", document=landscape.build_document(), by=ann)
+    twin = integrations.create(name="Twin", slug="twin", document=sample_data.build_document(), by=ann)
     states.approve(states.submit(twin.revisions.get(), by=ann), sign)
     observe(Calls(per_minute=5_000))
     assert list_entries("different", "title") == []
@@ -242,7 +242,7 @@ def test_a_fix_is_a_draft_with_the_evidence_and_releases_nothing(approved, ann):
     assert (draft.state, Release.objects.count(), Comment.objects.count()) == ("draft", release_count, 0)
     assert "OpenTelemetry HTTP client: about 1,500 calls in 5 minutes" in draft.change_note
     assert [finding.code for finding in revisions.list_findings(draft) if finding.severity == "error"] == []
-    revisions.save(draft, landscape.build_document(contracts=[]), by=ann, if_match=draft.etag)
+    revisions.save(draft, sample_data.build_document(contracts=[]), by=ann, if_match=draft.etag)
     with pytest.raises(Conflict, match="no longer has"):
         drafts.propose_fix(Observation.objects.get(kind="timeout"), by=ann)
 

@@ -18,7 +18,7 @@ from registry.services.monitoring import designs
 from registry.services.monitoring.observations import adopting, comparing, drafts, name_rules, past
 from registry.services.review import submitting
 from registry.telemetry.summary import Summary
-from tests import landscape, states, telemetry
+from tests import sample_data, states, telemetry
 from tests.console.browsing import sign_in, text
 from tests.shapes import NOW, NOW_S, SHOP_HOST, count, graph, histogram, istio, opentelemetry
 from tests.telemetry import list_entries
@@ -98,7 +98,7 @@ def prometheus(tmp_path_factory):
 
 @pytest.fixture
 def design_document():
-    return landscape.build_document(sla={"error_rate_percent": "1", "latency_p99_ms": 300})
+    return sample_data.build_document(sla={"error_rate_percent": "1", "latency_p99_ms": 300})
 
 
 @pytest.fixture
@@ -258,7 +258,7 @@ def test_protocols_are_added_up_or_compared_with_their_own_contracts(observe, ap
 
 
 def test_a_draft_has_the_observed_protocol_and_nothing_invented(observe, ada):
-    ada.groups.add(landscape.get_group("architects"))
+    ada.groups.add(sample_data.get_group("architects"))
     observe("drafts")
     assert list_entries("undesigned", "provider", "calls_per_minute") == [
         ("redis", 300),
