@@ -1,4 +1,4 @@
-"""Finds what the notes of a record say about a contract's live settings. An import keeps unread text there (ADR 46)."""
+"""Finds what the notes of a record say about a contract's live settings. An import keeps unread text there (ADR 55)."""
 
 import functools
 import itertools

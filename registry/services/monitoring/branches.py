@@ -1,4 +1,4 @@
-"""Decides whether the test results of a branch count (ADR 74)."""
+"""Decides whether the test results of a branch count (ADR 73)."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

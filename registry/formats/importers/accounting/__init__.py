@@ -1,1 +1,1 @@
-"""Checks that an import has lost no text (ADR 46). It shares no code with the readers, and so none of their faults."""
+"""Checks that an import has lost no text (ADR 55). It shares no code with the readers, and so none of their faults."""
