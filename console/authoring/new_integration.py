@@ -204,19 +204,19 @@ def _read_overview(answers: FormData) -> dict[str, str]:
 
 @transaction.atomic
 def _create(request: PageRequest, answers: FormData) -> HttpResponse:
-    known = _collect_ticked(request, answers["provider"])
+    provider_parts = _collect_ticked(request, answers["provider"])
     if answers["start"] == "copy" or answers["copy"]:
         integration, additions = _create_copy(answers, get_user(request))
         if answers["consumer"] or answers["provider"]:
             messages.info(request, "A replaced system's addresses aren't copied. Check the names, texts and links.")
-    elif not (answers["start"] or known):
+    elif not (answers["start"] or provider_parts):
         raise Invalid([Problem("start", "is missing", "Choose a protocol, or a file that describes it.")])
     else:
-        integration, additions = _create_from_template(answers, known, get_user(request))
+        integration, additions = _create_from_template(answers, provider_parts, get_user(request))
     if answers["is_running"]:
         labels.mark_running([integration.pk], is_running=True, by=get_user(request))
-    if known and known.disputes:
-        subjects = join_words(known.disputes)
+    if provider_parts and provider_parts.disputes:
+        subjects = join_words(provider_parts.disputes)
         messages.warning(
             request, f"This provider's other records disagree about: {subjects}. Check the values in this draft."
         )
@@ -238,7 +238,9 @@ def _collect_ticked(request: PageRequest, provider_name: str) -> KnownParts | No
     return providers.collect_known_parts(provider.slug, **ticked)
 
 
-def _create_from_template(answers: FormData, known: KnownParts | None, by: Person) -> tuple[Integration, list[str]]:
+def _create_from_template(
+    answers: FormData, provider_parts: KnownParts | None, by: Person
+) -> tuple[Integration, list[str]]:
     return starting.start(
         name=answers["name"],
         slug=answers["slug"],
@@ -247,7 +249,7 @@ def _create_from_template(answers: FormData, known: KnownParts | None, by: Perso
         template=skeletons.find_template(answers["start"]),
         consumer=starting.Side("consumer", answers["consumer"], answers["consumer_team"]),
         provider=starting.Side("provider", answers["provider"], answers["provider_team"], answers["is_external"]),
-        known=known,
+        provider_parts=provider_parts,
         contract_name=answers["contract"],
         details=skeletons.ContractDetails(answers["written_by"], answers["protocol_name"]),
         middleware=starting.Side("through", answers["through"], answers["through_team"])

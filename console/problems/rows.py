@@ -9,7 +9,6 @@ from registry.design.record.pointers import get_section
 from registry.design.rules import RULES
 from registry.inbox.action_rows import DISCUSSION, LATE, NEWS, NOW, ActionRow
 from registry.models import Alert, Observation, StoredCondition, SurveyFinding
-from registry.services.authoring import older_versions
 
 
 def describe_alerts(alerts: Iterable[Alert]) -> Iterator[ActionRow]:
@@ -83,7 +82,6 @@ def describe_findings(findings: Iterable[SurveyFinding], *, names_rule: bool) ->
     for finding in findings:
         title = RULES[finding.code].title if finding.code in RULES else finding.code
         query = {"revision": finding.version}
-        message, *older = finding.message.split(f" {older_versions.LEAD_IN} ")
         yield ActionRow(
             NEWS if finding.severity == "hint" else DISCUSSION,
             None,
@@ -91,9 +89,8 @@ def describe_findings(findings: Iterable[SurveyFinding], *, names_rule: bool) ->
             finding.severity,
             f"{title}: {finding.integration.name}" if names_rule else finding.integration.name,
             finding.severity,
-            f"{message} {finding.fix}",
+            f"{finding.message} {finding.fix}",
             reverse("design", args=[finding.integration.slug], query=query, fragment=get_section(finding.path)),
             "Show",
             finding=finding,
-            aside=" ".join(older),
         )

@@ -83,7 +83,9 @@ class RoleStatus:
     @property
     def awaited_text(self) -> str:
         """Who is missing, or the role if nobody can sign for it."""
-        return "you" if self.offer.allowed else self.waits_for or str(self.role.label)
+        if self.offer.allowed:
+            return "you"
+        return self.waits_for or str(self.role.label)
 
     @property
     def missing(self) -> int:

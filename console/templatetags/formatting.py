@@ -78,7 +78,6 @@ _STATES = {
     "half_open": ("is-warn", "half"),
     "forced_open": ("is-bad", "lock"),
     "forced_closed": ("is-warn", "lock"),
-    "waiting_release": ("is-note", "half"),
     "selecting": ("is-note", "half"),
     "awaiting_approval": ("is-warn", "edit"),
     "canary": ("is-note", "half"),

@@ -68,7 +68,7 @@ class SendStatus(StrEnum):
     """The broker has accepted the message, and routed it to a place that is read."""
     REFUSED = "refused"
     """The broker doesn't have the message."""
-    UNFIT = "unfit"
+    UNSENDABLE = "unsendable"
     """The broker doesn't have the message and never will: the broker, its client or its protocol can't carry the
     content.
     """
@@ -390,7 +390,7 @@ class Broker(Protocol):
     def send(self, message: OutgoingMessage) -> SendOutcome:
         """Send one message, and wait until the broker accepts or refuses it.
 
-        Content that can't be carried is reported as UNFIT instead of raised, since it would fail each time. A
+        Content that can't be carried is reported as UNSENDABLE instead of raised, since it would fail each time. A
         BrokerError is only raised if nothing has been sent yet.
         """
 

@@ -320,9 +320,9 @@ class Kafka(LogBroker, Broker):
 
     def send(self, message: OutgoingMessage) -> SendOutcome:
         if reason := check_encodable(message):
-            return SendOutcome(SendStatus.UNFIT, reason)
+            return SendOutcome(SendStatus.UNSENDABLE, reason)
         if KAFKA_UNREAD in dict(message.headers):
-            return SendOutcome(SendStatus.UNFIT, "Its headers could not be read, so it is not sent.")
+            return SendOutcome(SendStatus.UNSENDABLE, "Its headers could not be read, so it is not sent.")
         self.check_accepting()
         is_partition_missing = message.partition not in (None, *self._list_partitions())
         if is_partition_missing:
@@ -498,7 +498,7 @@ def _classify_error(error: Any, *, otherwise: SendStatus) -> SendOutcome:
     if not isinstance(error, KafkaError):
         return SendOutcome(otherwise, str(error))
     if error.code() in UNSENDABLE_ERRORS:
-        return SendOutcome(SendStatus.UNFIT, error.str())
+        return SendOutcome(SendStatus.UNSENDABLE, error.str())
     if error.code() in REFUSALS:
         return SendOutcome(SendStatus.REFUSED, error.str())
     return SendOutcome(otherwise, error.str())

@@ -210,10 +210,10 @@ class JetStream(LogBroker, Broker):
     def send(self, message: OutgoingMessage) -> SendOutcome:
         headers = _build_headers(message)
         if reason := check_encodable(message) or _check_headers(headers) or self._check_size(headers, message.body):
-            return SendOutcome(SendStatus.UNFIT, reason)
+            return SendOutcome(SendStatus.UNSENDABLE, reason)
         subject = message.routing_key or self.name
         if {"*", ">"} & set(subject.split(".")):
-            return SendOutcome(SendStatus.UNFIT, f"Its subject is unknown, and {subject} has wildcards.")
+            return SendOutcome(SendStatus.UNSENDABLE, f"Its subject is unknown, and {subject} has wildcards.")
         try:
             position, note = self._publish(subject, headers, message.body), ""
             if not position:
@@ -221,7 +221,7 @@ class JetStream(LogBroker, Broker):
         except Unreachable as connection_error:
             return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
         except UnsendableError as error:
-            return SendOutcome(SendStatus.UNFIT, str(error))
+            return SendOutcome(SendStatus.UNSENDABLE, str(error))
         except BrokerError as error:
             return SendOutcome(SendStatus.REFUSED, str(error))
         if not position:

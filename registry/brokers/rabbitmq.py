@@ -372,15 +372,15 @@ class RabbitMQ(Broker):
 
     def send(self, message: OutgoingMessage) -> SendOutcome:
         if AMQP_UNREAD in dict(message.headers):
-            return SendOutcome(SendStatus.UNFIT, "Part of it could not be read, so it is not sent.")
+            return SendOutcome(SendStatus.UNSENDABLE, "Part of it could not be read, so it is not sent.")
         if _has_long_key(message):
-            return SendOutcome(SendStatus.UNFIT, f"Its routing key has more than {MAX_KEY_SIZE} bytes.")
+            return SendOutcome(SendStatus.UNSENDABLE, f"Its routing key has more than {MAX_KEY_SIZE} bytes.")
         route = self.router.choose(message, is_sending=True)
         amqp_message = amqp_messages.build_message(message)
         if route.hidden_key:
             amqp_message.table += (("BCC", [route.hidden_key]),)
         if reason := self._check_sendable(amqp_message):
-            return SendOutcome(SendStatus.UNFIT, reason)
+            return SendOutcome(SendStatus.UNSENDABLE, reason)
         position = rabbitmq_receipts.record_counts(self.management, self.router.list_queues(message, route))
         outcome = self._publish(amqp_message, route.exchange, route.key)
         if outcome.sent == SendStatus.CONFIRMED:
@@ -423,7 +423,7 @@ class RabbitMQ(Broker):
             except MessageNacked:
                 return SendOutcome(SendStatus.REFUSED, "RabbitMQ refused it: the queue is full or not available.")
             except PreconditionFailed as error:
-                return SendOutcome(SendStatus.UNFIT, _describe_error(error))
+                return SendOutcome(SendStatus.UNSENDABLE, _describe_error(error))
             except (NotFound, AccessRefused) as error:
                 return SendOutcome(SendStatus.REFUSED, _describe_error(error))
             except (AMQPError, OSError) as connection_error:

@@ -197,14 +197,14 @@ class RedisStreams(LogBroker, Broker):
 
     def send(self, message: OutgoingMessage) -> SendOutcome:
         if reason := check_encodable(message):
-            return SendOutcome(SendStatus.UNFIT, reason)
+            return SendOutcome(SendStatus.UNSENDABLE, reason)
         fields = self._build_fields(message)
         if self.field in dict(message.headers) and sum(name == self.field.encode() for name, _ in fields) > 1:
             return SendOutcome(
-                SendStatus.UNFIT, f"The header {self.field} has the same name as the body field of {self.name}."
+                SendStatus.UNSENDABLE, f"The header {self.field} has the same name as the body field of {self.name}."
             )
         if not fields:
-            return SendOutcome(SendStatus.UNFIT, f"{self.name} needs a JSON object, and this body is not one.")
+            return SendOutcome(SendStatus.UNSENDABLE, f"{self.name} needs a JSON object, and this body is not one.")
         self._call(self.redis.ping)
         try:
             entry_id = self.redis.execute_command("XADD", self.name, "NOMKSTREAM", "*", *chain(*fields))  # type: ignore[no-untyped-call]

@@ -189,10 +189,10 @@ class SQS(Broker):
         try:
             body = message.body.decode()
         except UnicodeDecodeError:
-            return SendOutcome(SendStatus.UNFIT, "SQS carries text, and this body is not UTF-8.")
+            return SendOutcome(SendStatus.UNSENDABLE, "SQS carries text, and this body is not UTF-8.")
         details = _build_send_params(message, self.queue)
         if reason := check_encodable(message) or _check_sendable(body, details["MessageAttributes"]):
-            return SendOutcome(SendStatus.UNFIT, reason)
+            return SendOutcome(SendStatus.UNSENDABLE, reason)
         try:
             self.client.send_message(QueueUrl=self.queue, MessageBody=body, **details)
         except ClientError as error:
@@ -200,7 +200,7 @@ class SQS(Broker):
                 raise BrokerBusy(f"SQS throttles the registry's requests ({code}).") from None
             return SendOutcome(_classify_error(error), error.response["Error"].get("Message", str(error)))
         except ParamValidationError as error:
-            return SendOutcome(SendStatus.UNFIT, str(error))
+            return SendOutcome(SendStatus.UNSENDABLE, str(error))
         except BotoCoreError as connection_error:
             return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
         return SendOutcome(SendStatus.CONFIRMED)
@@ -354,7 +354,7 @@ def _classify_error(error: ClientError) -> SendStatus:
     """
     if int(error.response.get("ResponseMetadata", {}).get("HTTPStatusCode", 0)) >= 500:
         return SendStatus.UNKNOWN
-    return SendStatus.UNFIT if error.response["Error"].get("Code") in UNSENDABLE_CODES else SendStatus.REFUSED
+    return SendStatus.UNSENDABLE if error.response["Error"].get("Code") in UNSENDABLE_CODES else SendStatus.REFUSED
 
 
 def _build_attribute(value: Value, data_type: str) -> dict[str, Any] | None:

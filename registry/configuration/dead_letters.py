@@ -237,7 +237,8 @@ class DeadLetterSources(Resource[DeadLetterSource]):
         integration, team = arguments.pop("integration"), arguments.pop("team")
         if integration and team:
             refuse("integration", "or team is needed, and not both", "Name the one that the source belongs to.")
-        owner = row.owner if row else integration or team
+        stated_owner = integration or team
+        owner = row.owner if row else stated_owner
         mode = arguments.pop("mode")
         agreed = arguments.pop("agreed")
         if owner:

@@ -68,7 +68,10 @@ def _drop_implied(routes: list[Route]) -> list[Route]:
     remaining = []
     for route in routes:
         ends = route.flow.source, route.flow.target
-        is_implied = ends in needs if route.protocol == SAGA else not route.is_stated and ends in messages
+        if route.protocol == SAGA:
+            is_implied = ends in needs
+        else:
+            is_implied = not route.is_stated and ends in messages
         is_loop = route.flow.source and route.flow.source == route.flow.target
         if not (is_implied or is_loop):
             remaining.append(route)

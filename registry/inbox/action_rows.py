@@ -59,8 +59,6 @@ class ActionRow:
     """Whether the work begins at the top of its page, and not at a thread."""
     integration_slug: str = ""
     """Set if the row concerns an integration, but `url` isn't one of its pages."""
-    aside: str = ""
-    """The finding's text for older versions that are still live."""
     is_shown_whole: bool = False
     """Whether its text isn't shortened, because no page has the rest."""
 

@@ -24,15 +24,15 @@ def restore_credentials(new: str, old: str, mask: Mask) -> str | None:
     spans = hidden_values.merge_spans(mask.credentials.find_spans(old)) if mask.credentials else []
     if not spans or DOT not in new:
         return new
-    shown = hidden_values.replace_spans(old, spans)
-    if new == shown:
+    masked_text = hidden_values.replace_spans(old, spans)
+    if new == masked_text:
         return old
     secrets = [old[start:end] for start, end in spans]
     pieces = new.split(HIDDEN)
-    if len(pieces) != len(secrets) + 1 or new.count(DOT) != shown.count(DOT):
+    if len(pieces) != len(secrets) + 1 or new.count(DOT) != masked_text.count(DOT):
         return None
     # Different values are only told apart by what stands before them.
-    if len(set(secrets)) > 1 and _list_labels(new) != _list_labels(shown):
+    if len(set(secrets)) > 1 and _list_labels(new) != _list_labels(masked_text):
         return None
     restored = "".join(piece + secret for piece, secret in zip(pieces, [*secrets, ""], strict=True))
     # An edit must not bring a credential into view, or change it by text beside its dots.

@@ -142,12 +142,12 @@ class Plan:
 
     def to_json(self) -> dict[str, Any]:
         """Return the plan as it is stored with the redrive. The fields of its first destination are at the top."""
-        whole = {
+        shared_fields = {
             "rate_per_minute": self.rate_per_minute,
             "expected_seconds": self.expected_seconds,
             "second_because": self.second_because,
         }
-        first, *further = [part.to_json() | whole for part in self.ready_parts]
+        first, *further = [part.to_json() | shared_fields for part in self.ready_parts]
         fields = first | {
             "further_plans": further,
             "chosen": self.chosen,
@@ -201,9 +201,9 @@ def make_plan(
     selection = selector.select(source)
     unopen_counts = groups.count_unopen(selection, is_named=bool(selector.letters))
     is_content_gone = first.total <= MAX_LETTERS and round_trip.is_content_gone(source, selection.of_state("open"))
-    found = list(checks.check_source(source, is_content_gone=is_content_gone))
+    all_checks = list(checks.check_source(source, is_content_gone=is_content_gone))
     for part in parts:
-        found += checks.check_destination(part, trips.get(part.topic))
+        all_checks += checks.check_destination(part, trips.get(part.topic))
     ready_parts = [part for part in parts if part.is_ready]
     routes = [part.route for part in ready_parts or parts]
     sending, edited = sum(part.sending for part in ready_parts), sum(part.edited for part in ready_parts)
@@ -216,8 +216,8 @@ def make_plan(
         parts=parts,
         trips=trips,
         groups=groups.list_groups(parts, unopen_counts, included),
-        checks=checks.sort(found),
-        refusal=_find_refusal(parts if topics else ready_parts or parts, list(trips.values())),
+        checks=checks.sort(all_checks),
+        refusal=_find_refusal(ready_parts if ready_parts and not topics else parts, list(trips.values())),
         is_compared=is_compared,
         rate_per_minute=rate_per_minute or min(route.choose_rate(sending) for route in routes),
         second_because=second_person.explain_for_redrive(routes, sending, edited, by=by),

@@ -222,7 +222,7 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
     stop_reason = ""
     for current_claim in claims:
         if current_claim.obstacle:
-            results.append(SendResult(current_claim, AttemptOutcome.UNFIT, current_claim.obstacle))
+            results.append(SendResult(current_claim, AttemptOutcome.UNSENDABLE, current_claim.obstacle))
             continue
         if not stop_reason and not lease.may_send:
             stop_reason = "It was too late to send it."
@@ -274,6 +274,6 @@ def _clean_answer(answer: str, claim: Claim) -> str:
 _RESULT_BY_STATUS = {
     SendStatus.CONFIRMED: AttemptOutcome.CONFIRMED,
     SendStatus.REFUSED: AttemptOutcome.REFUSED,
-    SendStatus.UNFIT: AttemptOutcome.UNFIT,
+    SendStatus.UNSENDABLE: AttemptOutcome.UNSENDABLE,
     SendStatus.UNKNOWN: AttemptOutcome.UNKNOWN,
 }

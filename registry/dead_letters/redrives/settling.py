@@ -29,7 +29,7 @@ class AttemptOutcome(StrEnum):
 
     CONFIRMED = "confirmed"
     REFUSED = "refused"
-    UNFIT = "unfit"
+    UNSENDABLE = "unsendable"
     """Refused because of its content, which says nothing about other messages."""
     UNKNOWN = "unknown"
     NOT_SENT = "not_sent"
@@ -162,11 +162,11 @@ def _update_letters(
         _mark_sent(job, keys, from_state, "", now)
     elif outcome == AttemptOutcome.UNKNOWN:
         _mark_uncertain(job, keys, from_state, reason, now)
-    elif outcome in (AttemptOutcome.REFUSED, AttemptOutcome.UNFIT) or job.state == JobState.CANCELLED:
+    elif outcome in (AttemptOutcome.REFUSED, AttemptOutcome.UNSENDABLE) or job.state == JobState.CANCELLED:
         ledger.move_all(keys, from_state, LetterState.OPEN, reason=reason, at=now)
         state = ItemState.CANCELLED if outcome == AttemptOutcome.NOT_SENT else ItemState.REFUSED
         _select_unsettled_items(job, keys).update(
-            state=state, is_unfit=outcome == AttemptOutcome.UNFIT, note=reason, settled_at=now
+            state=state, is_unfit=outcome == AttemptOutcome.UNSENDABLE, note=reason, settled_at=now
         )
     else:
         ledger.move_all(keys, from_state, LetterState.OPEN, reason=reason, at=now)

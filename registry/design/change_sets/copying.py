@@ -89,7 +89,7 @@ def _list_order_changes(changes: list[Change]) -> list[Change]:
         spec = find_spec(change.path)
         if change.spec is None and change.kind in ("added", "moved") and spec and spec.meaning.is_ordered:
             path, old_path = _strip_row(change.path), _strip_row(change.was or change.path)
-            by_path[path] = Change(path, change.label, "changed", spec=spec, was=old_path)
+            by_path[path] = Change(path, change.titles, "changed", spec=spec, was=old_path)
     return list(by_path.values())
 
 

@@ -101,7 +101,8 @@ def _drop_kept_items(change: Change) -> Change:
     old, new = set(change.before or ()), set(change.after or ())
     if old == new:
         return change
-    return replace(change, label=f"{change.label} (changed items)", before=sorted(old - new), after=sorted(new - old))
+    titles = (*change.titles[:-1], f"{change.titles[-1]} (changed items)")
+    return replace(change, titles=titles, before=sorted(old - new), after=sorted(new - old))
 
 
 def _list_lines(changes: list[Change], before: DesignRecord, after: DesignRecord) -> list[Line]:

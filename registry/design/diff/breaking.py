@@ -143,7 +143,7 @@ class _Judge:
         return None, steps
 
     def _judge_source(self, change: Change) -> Iterable[Effect]:
-        return self.sources.compare_source(change.language, change.before, change.after, change.label.split(" › ")[1])
+        return self.sources.compare_source(change.language, change.before, change.after, change.titles[1])
 
     def _judge_base_url(self, change: Change) -> Iterator[Effect]:
         if self.compares_base_urls and find_path_prefix(change.before) != find_path_prefix(change.after):
@@ -295,16 +295,16 @@ def _judge_topic_kind(change: Change) -> Iterator[Effect]:
 
 def _report_not_compared(change: Change) -> Effect:
     verb = "moved" if change.kind == "moved" else "changed"
-    what = f"{change.label.split(' › ')[-1]} {verb}"
+    what = f"{change.titles[-1]} {verb}"
     return Effect("not_compared", _get_subject(change), what, _UNREAD, only_names_change=True)
 
 
 def _get_subject(change: Change) -> str:
-    return " › ".join(change.label.split(" › ")[1:-1]) or change.label.split(" › ")[0]
+    return " › ".join(change.titles[1:-1]) or change.titles[0]
 
 
 def _build_effect(change: Change, reason: str) -> Effect:
-    name = change.label.split(" › ")[-1]
+    name = change.titles[-1]
     before, after = (", ".join(value) if isinstance(value, list) else value for value in (change.before, change.after))
     if change.kind == "removed":
         what = f"{name} was removed"

@@ -25,7 +25,8 @@ class Change:
     """
 
     path: str
-    label: str
+    titles: tuple[str, ...]
+    """The name of each field and item on the way to it."""
     kind: Kind
     before: Any = None
     after: Any = None
@@ -35,6 +36,10 @@ class Change:
     """The path with the names of the old record, if they differ."""
     place: int = 0
     """The position of an added item in its list, starting at 1."""
+
+    @property
+    def label(self) -> str:
+        return " › ".join(self.titles)
 
     @property
     def unit(self) -> str:
@@ -55,7 +60,7 @@ def compare(old: DesignRecord | None, new: DesignRecord) -> list[Change]:
 
     List items are matched by key, and those without a key or with a changed one by their content.
     """
-    return list(_compare_parts(old or DesignRecord(), new, _Paths("", "", "")))
+    return list(_compare_parts(old or DesignRecord(), new, _Paths("", "", ())))
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,18 +69,17 @@ class _Paths:
 
     path: str
     old_path: str
-    label: str
+    titles: tuple[str, ...]
 
     def enter_field(self, name: str, title: str) -> _Paths:
-        label = f"{self.label} › {title}" if self.label else title
-        return _Paths(pointers.join(self.path, name), pointers.join(self.old_path, name), label)
+        return _Paths(pointers.join(self.path, name), pointers.join(self.old_path, name), (*self.titles, title))
 
     def enter_item(self, part: Part, step: str, old_step: str) -> _Paths:
-        return _Paths(self.path + step, self.old_path + old_step, f"{self.label} › {part.item_key or step.strip('[]')}")
+        return _Paths(self.path + step, self.old_path + old_step, (*self.titles, part.item_key or step.strip("[]")))
 
     def change(self, kind: Kind, before: Any = None, after: Any = None, **details: Any) -> Change:
         old_path = "" if self.old_path == self.path else self.old_path
-        return Change(self.path, self.label, kind, dump(before), dump(after), was=old_path, **details)
+        return Change(self.path, self.titles, kind, dump(before), dump(after), was=old_path, **details)
 
 
 def _compare_parts(old: Part, new: Part, place: _Paths, *, skip_field: str | None = None) -> Iterator[Change]:
@@ -116,8 +120,8 @@ def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Paths) 
     matched = set(pairs.values())
     for index, part in enumerate(old):
         if index not in matched:
-            label = f"{place.label} › {part.item_key or old_steps[index].strip('[]')}"
-            yield Change(place.old_path + old_steps[index], label, "removed", before=dump(part))
+            titles = (*place.titles, part.item_key or old_steps[index].strip("[]"))
+            yield Change(place.old_path + old_steps[index], titles, "removed", before=dump(part))
 
 
 def _is_renamed(old: Part, new: Part) -> bool:

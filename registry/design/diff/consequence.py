@@ -37,10 +37,6 @@ class Consequence:
     def label(self) -> str:
         return ", ".join(filter(None, (self.what, self.qualifier)))
 
-    @property
-    def had_value(self) -> bool:
-        return self.before not in ("", NOT_STATED)
-
     def __str__(self) -> str:
         values = " → ".join(filter(None, (self.before, self.after)))
         ratio = f"({self.ratio})" if self.ratio else ""

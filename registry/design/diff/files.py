@@ -38,7 +38,7 @@ def judge_files(old: DesignRecord, new: DesignRecord, changes: Sequence[Change])
                 if effect := _judge_without_layout(before, after, change):
                     effects[change.kind, change.path] = [effect]
     for change in _iter_changed_layout_texts(old, new, changes):
-        subject = change.label.split(" › ")[1]
+        subject = change.titles[1]
         effects[change.kind, change.path] = [Effect("not_compared", subject, f"it was {change.kind}", _MAY_HOLD_LAYOUT)]
     return effects
 
@@ -64,7 +64,7 @@ def _iter_changed_layout_texts(old: DesignRecord, new: DesignRecord, changes: Se
 
 
 def _judge_without_layout(before: Contract, after: Contract, change: Change) -> Effect | None:
-    *_, subject, label = change.label.split(" › ")
+    *_, subject, label = change.titles
     name = change.spec.name if change.spec else ""
     if name == "description" and (_lacks_layout(before) or _lacks_layout(after)):
         return Effect("not_compared", subject, "its description changed", _MAY_HOLD_LAYOUT)

@@ -65,6 +65,8 @@ class Finding:
     repair: Repair | None = field(default=None, compare=False)
     further_paths: tuple[str, ...] = ()
     """If it stands for many equal findings: the places of the others."""
+    subject: str = field(default="", compare=False)
+    """The name with which the message begins, if the rule says the same about other things."""
 
     @property
     def section(self) -> str:

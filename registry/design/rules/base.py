@@ -15,12 +15,21 @@ from ..record.operation_policies import narrow_to_operation
 from ..record.policy import OPERATION_PARTS, EnvironmentPolicy, OperationPolicy, Policy
 from . import house
 
-RuleResults = Iterator[tuple[str, str, str, *tuple[Severity | Repair | None, ...]]]
+
+@dataclass(frozen=True, slots=True)
+class About:
+    """A message about one named thing. Many that say the same about different things become one finding."""
+
+    subject: str | int | None
+    predicate: str
+
+
+RuleResults = Iterator[tuple[str, str | About, str, *tuple[Severity | Repair | None, ...]]]
 """What a rule yields: the path below the part, what is wrong, and the fix. A severity follows where it weighs less, and
 a repair where the fix is clear.
 """
 
-MergedResults = Iterator[tuple[str, str, str, str, *tuple[Severity | Repair | None, ...]]]
+MergedResults = Iterator[tuple[str, str, str | About, str, *tuple[Severity | Repair | None, ...]]]
 """What a rule with several codes yields: the same, after the code."""
 
 NO_CONTRACT = Contract()

@@ -10,7 +10,7 @@ from ..record.findings import Finding, Repair, Severity
 from . import house
 from .adjusting.answers import apply_answers
 from .adjusting.open_details import may_stay_open
-from .base import RULES, RULES_BY_PART, Catalog, Rule, iter_scopes
+from .base import RULES, RULES_BY_PART, About, Catalog, Rule, iter_scopes
 from .repairs import locate_repair
 from .reusing import RuleFilter
 
@@ -57,9 +57,12 @@ def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Findin
     if rule.codes:
         rule, outcome = RULES[outcome[0]], outcome[1:]
     severity = next((extra for extra in outcome[3:] if isinstance(extra, Severity)), rule.severity)
-    return Finding(
-        rule.code, severity, pointers.join(pointer, outcome[0]) if outcome[0] else pointer, outcome[1], outcome[2]
-    )
+    path, message, fix = outcome[:3]
+    place = pointers.join(pointer, path) if path else pointer
+    if isinstance(message, About):
+        subject = str(message.subject)
+        return Finding(rule.code, severity, place, f"{subject} {message.predicate}", fix, subject=subject)
+    return Finding(rule.code, severity, place, message, fix)
 
 
 class _Positions:

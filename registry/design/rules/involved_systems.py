@@ -4,7 +4,7 @@ from ..record import DesignRecord, documents
 from ..record.findings import Repair, Severity
 from ..record.system_names import SystemNames
 from ..record.topic_users import TopicTracer
-from .base import Catalog, RuleResults, Scope, rule
+from .base import About, Catalog, RuleResults, Scope, rule
 from .parties import get_systems
 from .repairs import set_value
 
@@ -72,7 +72,7 @@ def check_name_matches_no_system(scope: Scope[DesignRecord]) -> RuleResults:
         if reference.is_slug or role == "pact" or names.identify(reference):
             continue
         if role != "group":
-            yield reference.pointer, f"{reference.text} matches no system.", "Write its name as the catalog does."
+            yield reference.pointer, About(reference.text, "matches no system."), "Write its name as the catalog does."
         elif any(
             topic is reference.parts[-1] and not tracer.trace(topic).are_readers_stated for topic in tracer.topics
         ):

@@ -13,7 +13,7 @@ MAX_NAMED_SUBJECTS = 30
 
 
 def merge_equal_findings(findings: Sequence[Finding]) -> list[Finding]:
-    """Findings are equal if only their place and their subject differ, which is the first word of the message."""
+    """Findings are equal if only their place and their subject differ."""
     groups = defaultdict(list)
     for finding in findings:
         groups[_build_group_key(finding)].append(finding)
@@ -29,12 +29,12 @@ def merge_equal_findings(findings: Sequence[Finding]) -> list[Finding]:
 
 
 def _build_group_key(finding: Finding) -> tuple[object, ...]:
-    return finding.code, finding.severity, finding.message.partition(" ")[2], finding.fix, finding.others
+    return finding.code, finding.severity, finding.message[len(finding.subject) :], finding.fix, finding.others
 
 
 def _merge(group: list[Finding]) -> Finding:
     _, *further_paths = dict.fromkeys(finding.path for finding in group)
-    _, *further_subjects = dict.fromkeys(finding.message.partition(" ")[0] for finding in group)
+    _, *further_subjects = dict.fromkeys(finding.subject for finding in group)
     if len(further_subjects) > MAX_NAMED_SUBJECTS:
         further_subjects[MAX_NAMED_SUBJECTS:] = [f"{len(further_subjects) - MAX_NAMED_SUBJECTS:,} more"]
     message = group[0].message

@@ -18,7 +18,7 @@ from ..record.policy import EnvironmentPolicy
 from ..record.system_names import SystemNames
 from ..record.testing import TestEnvironment
 from ..record.topics import Topic
-from .base import MergedResults, RuleResults, Scope, merged_rule, rule
+from .base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 from .repairs import set_value
 from .standard_rows import ENVIRONMENTS
 
@@ -43,7 +43,7 @@ def check_key_twice(scope: Scope[DesignRecord]) -> RuleResults:
     for pointer, part in pointers.walk(scope.record):
         for name in _get_list_fields(type(part)):
             for key in _find_duplicate_keys(getattr(part, name)):
-                yield pointers.join(pointer, name), f"{key[:100]} is used twice.", "Rename or merge them."
+                yield pointers.join(pointer, name), About(key[:100], "is used twice."), "Rename or merge them."
 
 
 @cache
@@ -79,7 +79,8 @@ def check_contract_party_unknown(scope: Scope[Contract]) -> RuleResults:
     for name in ("consumer", "provider"):
         system = getattr(scope.part, name)
         if system is not None and party_systems and system not in party_systems:
-            yield name, f"{system} is not a party of this integration.", "Add it to the parties, or correct the name."
+            message = About(system, "is not a party of this integration.")
+            yield name, message, "Add it to the parties, or correct the name."
 
 
 @rule("contract-role-differs", Severity.WARNING, "Consumer and provider are swapped", on=Contract)
@@ -170,7 +171,7 @@ def check_publisher_unknown(scope: Scope[Part]) -> RuleResults:
     if name is None or not parties or name in parties | services:
         return
     if SystemNames(scope.record, scope.catalog.system_names if scope.catalog else None).find(name) not in parties:
-        yield field, f"{name} is not a party of this integration.", "Correct the name, or add the party."
+        yield field, About(name, "is not a party of this integration."), "Correct the name, or add the party."
 
 
 @rule("event-without-topic", Severity.HINT, "Event without a topic", on=Event)
@@ -223,7 +224,7 @@ def check_name_unknown(scope: Scope[Part]) -> MergedResults:
         name = getattr(scope.part, path, None)
         if name is not None and name not in names:
             fix = f"Correct the name. An administrator can add the {field} under {CATALOG_PAGES[field]}."
-            yield f"{field}-unknown", path, f"{name} is not in the catalog.", fix
+            yield f"{field}-unknown", path, About(name, "is not in the catalog."), fix
 
 
 @rule("event-consumer-unknown", Severity.WARNING, "Unknown consumer of an event", on=Event)
@@ -240,7 +241,7 @@ def check_event_consumer_unknown(scope: Scope[Event]) -> RuleResults:
     known_systems = scope.catalog.systems | get_systems(scope.record)
     for system in scope.part.consumed_by:
         if system not in known_systems:
-            yield "consumed_by", f"{system} is not in the catalog.", "Correct the name, or add the system."
+            yield "consumed_by", About(system, "is not in the catalog."), "Correct the name, or add the system."
 
 
 @rule("team-not-owner", Severity.WARNING, "Another team owns the system", on=Party)
@@ -259,11 +260,12 @@ def check_team_not_owner(scope: Scope[Party]) -> RuleResults:
     owner = scope.catalog.owners.get(system, team)
     if owner != team and f"{system} {team} {owner}" in scope.catalog.handovers:
         repair = set_value(f"Name {owner}", "team", owner)
-        yield "team", f"{system} was handed over from {team} to {owner}.", f"Write {owner}.", Severity.HINT, repair
+        message = About(system, f"was handed over from {team} to {owner}.")
+        yield "team", message, f"Write {owner}.", Severity.HINT, repair
     elif owner != team:
         fix = f"Write {owner}, or ask an administrator to correct the catalog."
         repair = set_value(f"Name {owner}", "team", owner)
-        yield "team", f"{system} belongs to {owner}, not {team}. A lead of {owner} signs for it.", fix, repair
+        yield "team", About(system, f"belongs to {owner}, not {team}. A lead of {owner} signs for it."), fix, repair
 
 
 @rule(

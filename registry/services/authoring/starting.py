@@ -44,7 +44,7 @@ def start(
     template: skeletons.Template | None,
     consumer: Side,
     provider: Side,
-    known: KnownParts | None = None,
+    provider_parts: KnownParts | None = None,
     contract_name: str = "",
     details: skeletons.ContractDetails = skeletons.NO_DETAILS,
     middleware: Side | None = None,
@@ -52,11 +52,11 @@ def start(
 ) -> tuple[Integration, list[str]]:
     """Create an integration. Return it, and what was added to the catalog. Name and slug follow from the systems.
 
-    What is `known` of the provider takes the place of the template.
+    `provider_parts` take the place of the template.
     """
     permissions.require_creator(by)
-    if known:
-        template = known.build_template()
+    if provider_parts:
+        template = provider_parts.build_template()
     resolver = _Resolver(by)
     parties = resolver.resolve_all([consumer, provider, *filter(None, [middleware])])
     if address and not (template and template.protocols):
@@ -84,8 +84,8 @@ def start(
             slug or "new", parties=parties, environment=environment, address=address, details=details
         )
     document["overview"] = document.get("overview", {}) | overview
-    if known:
-        known.fill(document)
+    if provider_parts:
+        provider_parts.fill(document)
     if through:
         for contract in document.get("contracts", ()):
             contract["through"] = through

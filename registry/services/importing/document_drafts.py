@@ -200,13 +200,13 @@ def _place_parties(
     if slugs["consumer"] == slugs["provider"]:
         raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])
     new_slugs, parties = {}, []
-    for party, known in zip(stated, resolved, strict=True):
-        if party.get("system") and known.get("system"):
-            new_slugs[party["system"]] = known["system"]
-        if party.get("team") and known.get("team") and party["team"] != known["team"]:
-            remarks.append(f"As the team of {known['system']}, the document names {party['team']}.")
+    for party, in_catalog in zip(stated, resolved, strict=True):
+        if party.get("system") and in_catalog.get("system"):
+            new_slugs[party["system"]] = in_catalog["system"]
+        if party.get("team") and in_catalog.get("team") and party["team"] != in_catalog["team"]:
+            remarks.append(f"As the team of {in_catalog['system']}, the document names {party['team']}.")
         own = {name: party[name] for name in ("role", "contact") if party.get(name)}
-        parties.append(party | known | {"role": None} | own)
+        parties.append(party | in_catalog | {"role": None} | own)
     record = revisions.parse(imported.document)
     document: Values = copy.deepcopy(documents.dump(rename_systems(record, SystemNames(record, None), new_slugs)))
     for contract in document.get("contracts", ()):

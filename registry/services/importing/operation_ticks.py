@@ -102,13 +102,13 @@ def recall_ticks(record: DesignRecord, parsed: ImportResult, previous: list[Desc
     return used
 
 
-def follow_moved(ticks: tuple[str, ...], last_document: Values, whole: ImportResult) -> tuple[str, ...]:
+def follow_moved(ticks: tuple[str, ...], last_document: Values, new_import: ImportResult) -> tuple[str, ...]:
     """Return the ticks of the last import, with the new routes of the operations that the provider has moved."""
     if not ticks:
         return ticks
-    selectors = {offer.selector for offer in whole.offers}
+    selectors = {offer.selector for offer in new_import.offers}
     new_ticks = dict.fromkeys(ticks)
-    last, new = (_list_operations(document) for document in (last_document, whole.document))
+    last, new = (_list_operations(document) for document in (last_document, new_import.document))
     for origin, position in pair_items(last, new).items():
         last_route, route = format_route(last[origin]), format_route(new[position])
         if route != last_route and route in selectors:

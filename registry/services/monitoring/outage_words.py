@@ -33,7 +33,9 @@ def describe_change(release: Release) -> str:
 
 def name_contact(outage: Outage) -> str:
     system = outage.system
-    return system.team.name if system.team else system.vendor or system.name
+    if system.team:
+        return system.team.name
+    return system.vendor or system.name
 
 
 def describe_failures(caller: Caller) -> str:

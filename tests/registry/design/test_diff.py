@@ -54,7 +54,7 @@ def test_a_changed_field_shows_both_values_its_unit_and_a_readable_name() -> Non
     assert compare(edit_old("contracts", 0, "policy", "circuit_breaker", "open_seconds", to=60)) == [
         Change(
             "contracts[payments-api].policy.circuit_breaker.open_seconds",
-            "Contracts › payments-api › Policy › Circuit breaker › Open",
+            ("Contracts", "payments-api", "Policy", "Circuit breaker", "Open"),
             "changed",
             30,
             60,
@@ -82,7 +82,7 @@ def test_items_are_matched_by_key_not_by_position() -> None:
 def test_reordering_reports_the_fewest_moves() -> None:
     before = documents.parse({"saga": {"steps": [{"name": name} for name in "abcde"]}})
     after = documents.parse({"saga": {"steps": [{"name": name} for name in "eabcd"]}})
-    assert diff.compare(before, after) == [Change("saga.steps[e]", "Saga › Steps › e", "moved", 5, 1)]
+    assert diff.compare(before, after) == [Change("saga.steps[e]", ("Saga", "Steps", "e"), "moved", 5, 1)]
 
 
 def test_similar_item_with_another_name_is_a_rename() -> None:

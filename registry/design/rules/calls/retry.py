@@ -16,7 +16,7 @@ from ...record.policy import DAY_MS, Backoff, Retry
 from ...record.protocols import get_traits
 from ...record.repeats import UNSAFE_METHODS
 from ...record.topics import MessageRetry
-from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_time, set_value
 from ..standard_rows import UNAVAILABLE_STATUSES
 
@@ -212,7 +212,7 @@ def check_retried_statuses(scope: Scope[Retry]) -> MergedResults:
             message = f"{status} is retried, but for {row.status} the error table says “{action}”."
             yield "retry-forbidden", path, message, fix, repair
         if row is None and 400 <= status < 500 and status not in RETRYABLE_CLIENT_ERRORS:
-            message = f"{status} is a client error. Repeating the request doesn't help."
+            message = About(status, "is a client error. Repeating the request doesn't help.")
             yield "retry-client-error", path, message, f"Remove {status}, or explain it in the error table.", repair
         if status < 400:
             yield "retry-success", path, f"{status} is not an error status.", f"Remove {status} from the list.", repair

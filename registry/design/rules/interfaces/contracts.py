@@ -15,7 +15,7 @@ from ...record.findings import Repair, Severity
 from ...record.protocols import SCHEMES, get_traits
 from ...record.repeats import UNSAFE_METHODS
 from ...record.testing import Pact
-from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 from ..completeness import CRITICALITIES
 from ..repairs import set_value
 from ..standard_rows import is_standard_refresh
@@ -171,7 +171,7 @@ def check_idempotency_header(scope: Scope[Contract]) -> MergedResults:
         sent = [(sent_header.name or "").lower() for sent_header in operation.headers]
         sends_key = header.lower() in sent or any("idempotency" in name for name in sent)
         if operation.method in UNSAFE_METHODS and sent and not sends_key:
-            message = f"{operation.name} does not send {header}."
+            message = About(operation.name, f"does not send {header}.")
             headers = [*dump(operation.headers), {"name": header}]
             repair = set_value(f"Send {header}", f"operations{step}.headers", headers)
             yield "idempotency-header-unsent", path, message, f"Add {header} to its headers.", repair
@@ -285,7 +285,7 @@ def check_plain_http(scope: Scope[Contract]) -> RuleResults:
     for field, url in (*addresses, ("authentication.token_endpoint", contract.authentication.token_endpoint)):
         scheme, _, rest = (url or "").partition("://")
         if url and f"{scheme}s" in SCHEMES and not _LOOPBACK.match(rest):
-            yield field, f"{url[:200]} is not encrypted.", f"Use {scheme}s://."
+            yield field, About(url[:200], "is not encrypted."), f"Use {scheme}s://."
 
 
 @rule("base-url-form", Severity.ERROR, "A base URL without its protocol's scheme", on=BaseUrl)
@@ -307,7 +307,7 @@ def check_base_url_form(scope: Scope[BaseUrl]) -> RuleResults:
     elif "://" not in url and protocol != "grpc":
         scheme = plain if _LOOPBACK.match(url) else encrypted
         repair = set_value(f"Add {scheme}", "url", scheme + url)
-        yield "url", f"{url[:200]} is not a URL.", fix, repair
+        yield "url", About(url[:200], "is not a URL."), fix, repair
 
 
 @rule("base-url-shared", Severity.WARNING, "Two environments share one address", on=Contract)
@@ -381,12 +381,13 @@ def check_error_action_ineffective(scope: Scope[ErrorRow]) -> RuleResults:
     covered = [code for code in range(400, 600) if scope.part.covers(code)]
     client_only = bool(covered) and all(code < 500 and code not in RETRYABLE for code in covered)
     if action in ASK_FOR_RETRY and client_only:
-        message = f"{status} means that the request is wrong, but it is retried."
+        message = About(status, "means that the request is wrong, but it is retried.")
         yield "action", message, "Choose “fix the request” or “escalate”."
     if action == "refresh_credentials_and_retry_once" and 401 not in covered:
         yield "action", f"New credentials do not fix {status}.", "Keep this action for 401."
     if action == "skip_as_duplicate" and not {409, 412} & set(covered):
-        yield "action", f"{status} does not mean that the request was already processed.", "Keep this action for 409."
+        message = About(status, "does not mean that the request was already processed.")
+        yield "action", message, "Keep this action for 409."
 
 
 def has_fixed_credentials(contract: Contract) -> bool:
@@ -486,9 +487,9 @@ def check_path_form(scope: Scope[Operation]) -> RuleResults:
             repair = set_value("Add the slash", "path", f"/{path}")
         if origin := re.match(r"https?://[^/\s]+", path):
             fix = f"Add {origin[0]} under Base URLs, and write {path[origin.end() :][:100] or '/'} here."
-        yield "path", f"{path[:100]} does not begin with a slash.", fix, repair
+        yield "path", About(path[:100], "does not begin with a slash."), fix, repair
     elif re.search(r"[{}]", re.sub(r"\{[^{}/]+\}", "", path)):
-        yield "path", f"{path[:100]} has an unbalanced brace.", "Write parameters as {paymentId}."
+        yield "path", About(path[:100], "has an unbalanced brace."), "Write parameters as {paymentId}."
 
 
 @rule("operation-twice", Severity.ERROR, "One call described twice", on=Contract)
@@ -511,7 +512,7 @@ def check_operation_twice(scope: Scope[Contract]) -> RuleResults:
         if len(paths) > len(set(paths)):
             yield "operations", f"{call[:120]} is described {len(paths)} times.", fix
         elif len(paths) > 1:
-            message = f"{paths[-1][:120]} differs from another path only in the name of a parameter."
+            message = About(paths[-1][:120], "differs from another path only in the name of a parameter.")
             yield "operations", message, "Clients can't tell them apart, so give them the same policy.", Severity.HINT
 
 
@@ -526,11 +527,11 @@ def check_body_unexpected(scope: Scope[Operation]) -> MergedResults:
     operation = scope.part
     if operation.method in ("GET", "HEAD") and (operation.request_schema or operation.request_example):
         fix = "Move it to the query, or use POST."
-        yield "body-unexpected", "request_schema", f"{operation.method} has a request body.", fix
+        yield "body-unexpected", "request_schema", About(operation.method, "has a request body."), fix
     for response in operation.responses:
         if response.status in (204, 304) and (response.body_schema or response.body_example):
             fix = "Use 200, or remove the body."
-            yield "answer-body-unexpected", "responses", f"{response.status} has no body.", fix
+            yield "answer-body-unexpected", "responses", About(response.status, "has no body."), fix
 
 
 @rule("answer-is-failure", Severity.WARNING, "A failure among the successful responses", on=Operation)

@@ -6,7 +6,7 @@ from ...fields.specs import get_specs
 from ...record import labels
 from ...record.contracts import Definition
 from ...record.findings import Repair, Severity
-from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 
 _TIMING_FIXES = {
@@ -175,11 +175,8 @@ def check_file_name_fixed(scope: Scope[Definition]) -> RuleResults:
     """
     pattern = scope.part.file_pattern
     if pattern is not None and not files.read(pattern).varies:
-        yield (
-            "file_pattern",
-            f"{pattern} has no placeholder, so every file has the same name.",
-            "Add a placeholder such as {date} or {sequence}.",
-        )
+        message = About(pattern, "has no placeholder, so every file has the same name.")
+        yield "file_pattern", message, "Add a placeholder such as {date} or {sequence}."
 
 
 @rule("file-pattern-invalid", Severity.ERROR, "Invalid file name pattern", on=Definition)

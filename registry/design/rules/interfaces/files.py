@@ -4,7 +4,7 @@ from ...definitions import due_times, layouts
 from ...record import pointers
 from ...record.contracts import Definition
 from ...record.findings import Repair, Severity
-from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 
 
 @rule("file-writer-missing", Severity.HINT, "A file without a writer", on=Definition)
@@ -42,7 +42,7 @@ def check_layout(scope: Scope[Definition]) -> MergedResults:
         for positions, field, overlapped in record.iter_position_problems():
             path, place = f"{paths[field.row]}.start", layouts.format_positions(positions)
             if overlapped:
-                message = f"{field.name} overlaps {overlapped.name} at {place}."
+                message = About(field.name, f"overlaps {overlapped.name} at {place}.")
                 yield "layout-overlap", path, message, "Correct the start, the length or the record type."
             else:
                 message = f"No field covers {place}, before {field.name}."

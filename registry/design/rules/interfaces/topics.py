@@ -17,7 +17,7 @@ from ...record.ordering import Ordering
 from ...record.saga import Saga
 from ...record.topics import MessageRetry, Topic
 from ...record.topology import Topology
-from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 from ..standard_rows import is_standard_procedure
 
@@ -61,7 +61,7 @@ def check_topic_unknown(scope: Scope[Part]) -> MergedResults:
         if name is None or name in names or (field == "dead_letter_queue" and not dead_letter_names):
             continue
         fix = "Correct the name, or describe the topic."
-        yield code, field, f"{name} is not among the topics.", fix, _correct_name(field, name, names)
+        yield code, field, About(name, "is not among the topics."), fix, _correct_name(field, name, names)
 
 
 def _correct_name(field: str, name: str, names: set[str]) -> Repair | None:
@@ -85,7 +85,8 @@ def check_dead_letter_unknown(scope: Scope[Topic]) -> RuleResults:
         return
     rows = {topic.name for topic in record.topics if topic.name and not (topic.dead_letter or topic.consumer_groups)}
     if repair := _correct_name("dead_letter", name, rows - {topic.dead_letter for topic in record.topics}):
-        yield "dead_letter", f"{name} is not among the topics, but a similar name is.", "Correct one of them.", repair
+        message = About(name, "is not among the topics, but a similar name is.")
+        yield "dead_letter", message, "Correct one of them.", repair
 
 
 @rule("dead-letter-itself", Severity.ERROR, "Circular dead-letter destinations", on=Topic)
@@ -124,7 +125,7 @@ def check_dead_letter_retention(scope: Scope[Topic]) -> RuleResults:
         return
     if to_seconds(target.retention) <= to_seconds(scope.part.retention):
         retention, own_retention = format_duration(target.retention), format_duration(scope.part.retention)
-        message = f"{target.name} keeps {retention}, this topic {own_retention}."
+        message = About(target.name, f"keeps {retention}, this topic {own_retention}.")
         days = to_seconds(scope.part.retention) // 86_400 + 7
         pointer = f"/topics{pointers.format_key_step(target.name or '')}.retention"
         repair = set_value(f"Keep dead letters for {days:,} days", pointer, f"P{days}D")
@@ -216,7 +217,8 @@ def check_strict_order(scope: Scope[Ordering]) -> MergedResults:
         return
     if topic.key is None and ordered_by is None:
         fix = "State the scope or the topic's key, use 1 partition, or choose a weaker guarantee."
-        yield "strict-without-key", "guarantee", f"{topic.name} has {topic.partitions:,} partitions and no key.", fix
+        message = About(topic.name, f"has {topic.partitions:,} partitions and no key.")
+        yield "strict-without-key", "guarantee", message, fix
     if is_global(scope.part):
         message = f"Global order cannot be kept over {topic.partitions:,} partitions."
         yield "strict-scope-differs", "scope", message, "Use 1 partition, or a key."
@@ -252,7 +254,7 @@ def check_strict_on_queue(scope: Scope[Ordering]) -> RuleResults:
     """
     topic = find_topic(scope.record, scope.part.topic)
     if scope.part.guarantee == "strict" and topic is not None and topic.kind == "queue" and not scope.part.notes:
-        message = f"{topic.name} is a queue; its consumers process messages in parallel."
+        message = About(topic.name, "is a queue; its consumers process messages in parallel.")
         yield "guarantee", message, "Explain in the notes how the order is kept."
 
 

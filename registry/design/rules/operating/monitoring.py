@@ -9,7 +9,7 @@ from ...record.base import format_duration, to_seconds
 from ...record.durations import format_ms
 from ...record.findings import Severity
 from ...record.monitoring import AlertRoute, Metric, Monitoring, Tracing
-from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
+from ..base import About, MergedResults, RuleResults, Scope, merged_rule, rule
 from ..calls.breaker import describe_late_alert
 from ..integration_types import fit_to_type
 from ..repairs import set_value
@@ -176,7 +176,7 @@ def check_metric_name(scope: Scope[Metric]) -> MergedResults:
     """
     name = scope.part.name or ""
     if name and not re.fullmatch(r"[a-zA-Z_:][a-zA-Z0-9_:]*", name):
-        message = f"{name[:100]} has characters other than letters, digits and underscores."
+        message = About(name[:100], "has characters other than letters, digits and underscores.")
         valid_name = re.sub(r"[^a-zA-Z0-9]+", "_", name).lstrip("_0123456789").rstrip("_")
         repair = set_value(f"Rename it to {valid_name}", "name", valid_name) if valid_name else None
         yield "metric-name-form", "name", message, "Rename it.", repair
@@ -188,7 +188,7 @@ def check_metric_name(scope: Scope[Metric]) -> MergedResults:
     if match := re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE):
         base = "bytes" if match[1].lower().endswith("b") else "seconds"
         fix = f"Use {base}, if the name can still be changed."
-        yield "metric-unit-abbreviated", "name", f"{name} counts in {match[1]}, not in {base}.", fix
+        yield "metric-unit-abbreviated", "name", About(name, f"counts in {match[1]}, not in {base}."), fix
 
 
 @rule("metric-of-one-integration", Severity.HINT, "A metric name for each integration", on=Monitoring)
@@ -278,9 +278,9 @@ def check_alert_target_form(scope: Scope[AlertRoute]) -> RuleResults:
     if target is None:
         return
     if channel == "email" and not re.fullmatch(r"[^@\s]+@[^@\s]+\.[^@\s]+", target):
-        yield "target", f"{target} is not an e-mail address.", "Write it like checkout@example.com."
+        yield "target", About(target, "is not an e-mail address."), "Write it like checkout@example.com."
     if channel == "webhook" and not re.match(r"https?://\S+$", target):
-        yield "target", f"{target} is not a URL.", "Write it like https://alerts.example.com/hook."
+        yield "target", About(target, "is not a URL."), "Write it like https://alerts.example.com/hook."
 
 
 @rule("traceparent-missing", Severity.WARNING, "Traces are not continued", on=Tracing)

@@ -11,7 +11,7 @@ from ...record.findings import Severity
 from ...record.notes import Attachment, Note
 from ...record.overview import Overview
 from ...record.pointers import format_key_step
-from ..base import RuleResults, Scope, rule
+from ..base import About, RuleResults, Scope, rule
 
 _CODE = re.compile(r"^ {0,3}(```|~~~).*?(?:^ {0,3}\1|\Z)|`[^`\n]*`", re.MULTILINE | re.DOTALL)
 _PICTURE = re.compile(r"!\[[^\]\n]{0,500}\]\(<?([^\s<>()]{1,500})")
@@ -71,7 +71,7 @@ def check_attachment_missing(scope: Scope[Attachment]) -> RuleResults:
     if attachment.name is None:
         yield "name", "The attachment has no name.", "Name it."
     if attachment.sha256 is None or (sizes is not None and attachment.sha256 not in sizes):
-        yield "sha256", f"{attachment.name or 'The file'} has not been uploaded.", "Attach the file, or remove it."
+        yield "sha256", About(attachment.name or "The file", "has not been uploaded."), "Attach the file, or remove it."
 
 
 @rule("attachments-too-large", Severity.ERROR, "Attachments above the limit", on=DesignRecord)
@@ -101,7 +101,7 @@ def check_custom_field_invalid(scope: Scope[Overview]) -> RuleResults:
     for field in scope.catalog.custom_fields if scope.catalog else ():
         if field.slug not in values:
             if field.is_required:
-                yield "custom_fields", f"{field.name} is not stated.", field.fix
+                yield "custom_fields", About(field.name, "is not stated."), field.fix
         elif problem := field.find_problem(values[field.slug]):
             yield f"custom_fields{format_key_step(field.slug)}.value", f"{field.name} {problem}.", field.fix
 
@@ -119,4 +119,5 @@ def check_custom_field_unknown(scope: Scope[Overview]) -> RuleResults:
     defined_slugs = {field.slug for field in scope.catalog.custom_fields}
     for slug in scope.part.custom_values:
         if slug not in defined_slugs:
-            yield f"custom_fields{format_key_step(slug)}", f"{slug} is not defined.", "Clear it, or define the field."
+            message = About(slug, "is not defined.")
+            yield f"custom_fields{format_key_step(slug)}", message, "Clear it, or define the field."

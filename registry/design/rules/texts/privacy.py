@@ -12,7 +12,7 @@ from ...record.base import Part
 from ...record.contracts import Definition
 from ...record.findings import Finding, Severity
 from ...secret_text import ADDRESS_SECRET, SECRET, has_iban
-from ..base import RuleResults, Scope, rule
+from ..base import About, RuleResults, Scope, rule
 
 PERSONAL = re.compile(
     r"e[-_]?mail|phone|mobile|birth|\bdob\b|\bssn\b|social_?security|passport|tax_?id|iban|account_?number|"
@@ -60,7 +60,7 @@ def check_personal_data_unmarked(scope: Scope[Part]) -> RuleResults:
     for name in unmarked_names:
         yield (
             body.schema_field,
-            f"{name[:60]} looks like personal data and is not marked.",
+            About(name[:60], "looks like personal data and is not marked."),
             'Add "x-pii": "masked in logs" or the like to its property, or send an ID instead.',
         )
 
@@ -194,7 +194,8 @@ def check_personal_data_in_definition(scope: Scope[Definition]) -> RuleResults:
     """
     for name, pattern in (("proto", _PROTO_FIELD), ("graphql", _GRAPHQL_FIELD)):
         for field in _find_unmarked_fields(getattr(scope.part, name) or "", pattern):
-            yield name, f"{field[:60]} looks like personal data and is not marked.", "Mark it, or send an ID instead."
+            message = About(field[:60], "looks like personal data and is not marked.")
+            yield name, message, "Mark it, or send an ID instead."
 
 
 def _find_unmarked_fields(source: str, pattern: re.Pattern[str]) -> Iterator[str]:

@@ -23,7 +23,7 @@ def judge_queue(queue: QueueState, *, total: Count | None = None) -> list[Condit
         title = capfirst(f"{queue.waiting.name('dead letter')} in {place}")
         conditions.append(condition(Level.ATTENTION, label, title, doubt, step, since=queue.waits_since))
     for remark in queue.remarks:
-        detail = remark.detail if conditions else doubt or remark.detail
+        detail = doubt if doubt and not conditions else remark.detail
         remark_step = Step("Open the redrive" if remark.is_redrive else "Open the queue", remark.path)
         title = capfirst(f"{remark.text}, in {place}")
         conditions.append(condition(Level.ATTENTION, capfirst(remark.label), title, detail, remark_step))

@@ -421,7 +421,7 @@ def test_unsendable_message_has_a_reason_and_blocks_no_other(
     broker = open_broker(world, place, opened)
     for unsendable in world.cannot_carry:
         outcome = broker.send(unsendable)
-        assert (outcome.sent, len(outcome.reason) > 20) == (SendStatus.UNFIT, True), (unsendable.headers, outcome)
+        assert (outcome.sent, len(outcome.reason) > 20) == (SendStatus.UNSENDABLE, True), (unsendable.headers, outcome)
         assert broker.send(OutgoingMessage(b"fit")).sent == SendStatus.CONFIRMED
     wait_until(lambda: broker.measure_depth(reads=True).messages == len(world.cannot_carry))
 
@@ -433,7 +433,7 @@ def test_any_header_is_either_sent_or_reported_unsendable(
     broker = open_broker(world, place, opened)
     for name, value in HEADERS:
         outcome = broker.send(OutgoingMessage(b"{}", ((name, value),)))
-        assert outcome.sent in (SendStatus.CONFIRMED, SendStatus.UNFIT), (name, value, outcome)
+        assert outcome.sent in (SendStatus.CONFIRMED, SendStatus.UNSENDABLE), (name, value, outcome)
 
 
 @pytest.mark.parametrize("world", ["nats"], indirect=True)
@@ -486,7 +486,7 @@ def test_unreadable_kafka_header_blocks_no_other_message(
     by_body = {message.body: message for message in broker.peek("", 5).messages}
     assert sorted(by_body) == [b"after", b"{}"]
     assert by_body[b"{}"].headers == (("kafka:headers", "A header name is not UTF-8."),)
-    assert broker.send(OutgoingMessage(b"{}", by_body[b"{}"].headers)).sent == SendStatus.UNFIT, (
+    assert broker.send(OutgoingMessage(b"{}", by_body[b"{}"].headers)).sent == SendStatus.UNSENDABLE, (
         "it would go without them"
     )
 
@@ -601,7 +601,7 @@ def test_unreadable_rabbitmq_properties_block_no_other_message(
     headers = [header for header in message.headers if not header[0].startswith(("x-stream", "x-delivery"))]
     assert sorted(headers) == expected_headers
     outcome = broker.send(OutgoingMessage(message.body, message.headers)).sent
-    assert outcome == (SendStatus.CONFIRMED if case == "route" else SendStatus.UNFIT), "it would be another"
+    assert outcome == (SendStatus.CONFIRMED if case == "route" else SendStatus.UNSENDABLE), "it would be another"
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"], indirect=True)
@@ -633,7 +633,7 @@ def test_body_without_fields_is_unsendable_to_a_field_stream(
 ) -> None:
     broker = open_broker(world, replace(place, kind="*"), opened)
     for body in (b"no JSON", b"[1]", b"{}", HOSTILE):
-        assert broker.send(OutgoingMessage(body)).sent == SendStatus.UNFIT
+        assert broker.send(OutgoingMessage(body)).sent == SendStatus.UNSENDABLE
     assert broker.send(OutgoingMessage(b'{"order": 1}')).sent == SendStatus.CONFIRMED
 
 

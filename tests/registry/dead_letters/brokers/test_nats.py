@@ -100,7 +100,7 @@ def test_headers_are_sent_again_as_they_were_found(world: NatsWorld, place: Queu
 
 def test_binary_header_makes_a_message_unsendable(place: QueueAddress, opened: Broker) -> None:
     outcome = opened.send(OutgoingMessage(b"{}", (("latin", b"Gr\xf6\xdfe"),)))
-    assert (outcome.sent, "latin" in outcome.reason) == (SendStatus.UNFIT, True)
+    assert (outcome.sent, "latin" in outcome.reason) == (SendStatus.UNSENDABLE, True)
 
 
 def test_duplicate_detection_handles_headers_with_umlauts(place: QueueAddress, opened: Broker) -> None:

@@ -189,6 +189,14 @@ def test_many_equal_findings_are_one() -> None:
     assert len(path_finding.repair.values) == 40
 
 
+def test_a_merged_finding_names_subjects_of_several_words() -> None:
+    schema = json.dumps({"properties": {f"{kind} email": {} for kind in ("home", "work", "old", "new")} | {"iban": {}}})
+    operation = {"method": "PUT", "path": "/people", "request_schema": schema, "responses": [{"status": 204}]}
+    finding, *others = merge_equal_findings(check(edit({f"{REST}.operations": [operation]}), LIGHT))
+    assert others == check(RECORD, LIGHT)
+    assert finding.message.endswith("The same goes for work email, old email, new email and iban.")
+
+
 @pytest.mark.parametrize("template", TEMPLATES, ids=lambda template: template.name)
 def test_new_record_only_has_findings_about_its_blanks(template: Template) -> None:
     record = documents.parse(
