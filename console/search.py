@@ -1,7 +1,5 @@
 """Global search, as a page and as the short list in the dialog that Ctrl-K opens."""
 
-from dataclasses import replace
-
 from django.http import HttpResponse
 from django.shortcuts import render
 
@@ -24,7 +22,7 @@ def search(request: PageRequest) -> HttpResponse:
     per_kind = PER_KIND_IN_DIALOG if target == "jump-found" else finder.PER_KIND
     context = {
         "pages": navigation.search_pages(query.text, by) if target == "jump-found" else [],
-        "answer": finder.find(replace(query, is_beyond_parties=True), by=by, per_kind=per_kind),
+        "answer": finder.find(query, by=by, per_kind=per_kind),
         "query": query,
         "has_letters": bool(query.text) and permissions.select_readable_sources(by).filter(harvested__gt=0).exists(),
         "kinds": question.KINDS.values(),

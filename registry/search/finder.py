@@ -283,8 +283,8 @@ def _build_tsqueries(question: SearchQuery, completions: Words) -> dict[str, Any
     digits and the characters `.`, `-` and `_`.
     """
     terms = question.terms
-    filters = [question.format_mark(mark) for mark in question.marks]
-    filters += [f"!{question.format_mark(mark)}" for mark in question.without_marks]
+    filters = [_format_mark(mark) for mark in question.marks]
+    filters += [f"!{_format_mark(mark)}" for mark in question.without_marks]
     filters += [f"!({_format_term(term, {})} | {_format_term(term, {}, '~')})" for term in question.without]
     all_terms = [_format_term_anywhere(term, completions) for term in terms] if len(terms) > 1 else []
     any_term = [f"({' | '.join(_format_term_in_piece(term, completions) for term in terms)})"] if terms else []
@@ -297,6 +297,13 @@ def _build_tsqueries(question: SearchQuery, completions: Words) -> dict[str, Any
             f"{_format_term(term, completions)} | {_format_term(term, completions, '^')}" for term in terms
         ),
     }
+
+
+def _format_mark(mark: str) -> str:
+    """A system needn't be a party: it can also be middleware, a reader or the service of a saga."""
+    if mark.startswith("@system="):
+        return f"('{mark}' | '@involves={mark.removeprefix('@system=')}')"
+    return f"'{mark}'"
 
 
 def _format_term_anywhere(term: Term, completions: Words) -> str:

@@ -76,14 +76,6 @@ class SearchQuery:
     marks: tuple[str, ...] = ()
     without_marks: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
-    is_beyond_parties: bool = False
-    """Whether system: also finds middleware, readers and the services of sagas."""
-
-    def format_mark(self, mark: str) -> str:
-        """Return a filter as part of a tsquery."""
-        if self.is_beyond_parties and mark.startswith("@system="):
-            return f"('{mark}' | '@involves={mark.removeprefix('@system=')}')"
-        return f"'{mark}'"
 
     @property
     def asks_nothing(self) -> bool:

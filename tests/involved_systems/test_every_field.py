@@ -141,6 +141,7 @@ def test_every_page_knows_a_system_that_is_no_party(address, kim, yak, ann, ada,
     browser = sign_in(ada)
     for url in ("/systems/zebra/", "/search/?q=system:zebra", "/integrations/?system=zebra"):
         assert b'href="/integrations/dinner/' in browser.get(url).content, url
+    assert b'"dinner"' in browser.get("/api/v1/search?q=system:zebra").content
     assert "stripes@example.com" in text(browser.get("/integrations/dinner/"))
     assert "Marked Kitchen" in browser.get("/landscape/").content.decode().partition('class="map')[2]
     is_reader = address.endswith(("consumed_by", "groups"))

@@ -1,6 +1,6 @@
 """Merges what a file has changed into a record, and finds where people have changed the same thing. No I/O."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -35,12 +35,12 @@ class MergeResult:
     conflicts: tuple[Conflict, ...] = ()
 
 
-def merge(into: dict[str, Any], *imported: dict[str, Any], take: Mapping[str, Side] | None = None) -> MergeResult:
+def merge(into: dict[str, Any], *imported: dict[str, Any]) -> MergeResult:
     """Return `into` with the additional content of `imported`. All must be documents that `documents.parse` accepts.
 
-    Existing values are kept, unless `take` selects the imported one. The result is valid, too.
+    Existing values are kept. The result is valid, too.
     """
-    merger = Merger(lambda conflict: (take or {}).get(conflict.path, "mine"))
+    merger = Merger()
     record = documents.parse(into)
     for addition in imported:
         record = merger.merge(record, DesignRecord(), documents.parse(addition))

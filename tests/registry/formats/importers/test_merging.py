@@ -1,4 +1,4 @@
-"""An import adds to a draft, and only removes content if the user asks for it."""
+"""An import adds to a draft, and removes nothing."""
 
 from hypothesis import given
 
@@ -33,14 +33,14 @@ def test_items_are_merged_by_key_and_draft_values_stay() -> None:
     }
 
 
-def test_draft_wins_a_conflict_unless_the_import_is_chosen() -> None:
-    merged = merge(DRAFT, IMPORTED, take={"contracts[a].protocol": "theirs"})
+def test_draft_wins_a_conflict() -> None:
+    merged = merge(DRAFT, IMPORTED)
     assert [(conflict.path, conflict.label, conflict.mine, conflict.theirs) for conflict in merged.conflicts] == [
         ("overview.purpose", "Overview › Purpose", "Ours", "Theirs"),
         ("contracts[a].protocol", "Contracts › a › Protocol", "rest", "graphql"),
     ]
     assert merged.document["overview"]["purpose"] == "Ours"
-    assert merged.document["contracts"][0]["protocol"] == "graphql"
+    assert merged.document["contracts"][0]["protocol"] == "rest"
 
 
 @given(records())
