@@ -212,8 +212,8 @@ def check_retried_statuses(scope: Scope[Retry]) -> MergedResults:
             message = f"{status} is retried, but for {row.status} the error table says “{action}”."
             yield "retry-forbidden", path, message, fix, repair
         if row is None and 400 <= status < 500 and status not in RETRYABLE_CLIENT_ERRORS:
-            message = About(status, "is a client error. Repeating the request doesn't help.")
-            yield "retry-client-error", path, message, f"Remove {status}, or explain it in the error table.", repair
+            claim = About(status, "is a client error. Repeating the request doesn't help.")
+            yield "retry-client-error", path, claim, f"Remove {status}, or explain it in the error table.", repair
         if status < 400:
             yield "retry-success", path, f"{status} is not an error status.", f"Remove {status} from the list.", repair
 

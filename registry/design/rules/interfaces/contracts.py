@@ -171,10 +171,10 @@ def check_idempotency_header(scope: Scope[Contract]) -> MergedResults:
         sent = [(sent_header.name or "").lower() for sent_header in operation.headers]
         sends_key = header.lower() in sent or any("idempotency" in name for name in sent)
         if operation.method in UNSAFE_METHODS and sent and not sends_key:
-            message = About(operation.name, f"does not send {header}.")
+            claim = About(operation.name, f"does not send {header}.")
             headers = [*dump(operation.headers), {"name": header}]
             repair = set_value(f"Send {header}", f"operations{step}.headers", headers)
-            yield "idempotency-header-unsent", path, message, f"Add {header} to its headers.", repair
+            yield "idempotency-header-unsent", path, claim, f"Add {header} to its headers.", repair
     if scope.part.idempotent is False:
         message = f"Marked as not idempotent, but {header} is the idempotency header."
         yield "idempotency-denied", "idempotent", message, "Correct one of the two."

@@ -42,8 +42,8 @@ def check_layout(scope: Scope[Definition]) -> MergedResults:
         for positions, field, overlapped in record.iter_position_problems():
             path, place = f"{paths[field.row]}.start", layouts.format_positions(positions)
             if overlapped:
-                message = About(field.name, f"overlaps {overlapped.name} at {place}.")
-                yield "layout-overlap", path, message, "Correct the start, the length or the record type."
+                claim = About(field.name, f"overlaps {overlapped.name} at {place}.")
+                yield "layout-overlap", path, claim, "Correct the start, the length or the record type."
             else:
                 message = f"No field covers {place}, before {field.name}."
                 yield "layout-gap", path, message, "Correct the start or the length, or add a filler."

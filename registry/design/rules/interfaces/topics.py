@@ -217,8 +217,8 @@ def check_strict_order(scope: Scope[Ordering]) -> MergedResults:
         return
     if topic.key is None and ordered_by is None:
         fix = "State the scope or the topic's key, use 1 partition, or choose a weaker guarantee."
-        message = About(topic.name, f"has {topic.partitions:,} partitions and no key.")
-        yield "strict-without-key", "guarantee", message, fix
+        claim = About(topic.name, f"has {topic.partitions:,} partitions and no key.")
+        yield "strict-without-key", "guarantee", claim, fix
     if is_global(scope.part):
         message = f"Global order cannot be kept over {topic.partitions:,} partitions."
         yield "strict-scope-differs", "scope", message, "Use 1 partition, or a key."
