@@ -27,13 +27,7 @@ NOT_COMPARED = "Not compared: "
 
 def select_for_response(**filters: Any) -> QuerySet[Integration]:
     """Select only what a response shows or is sorted by. Each column adds to the time of building the query."""
-    return (
-        Integration.objects.listing(matches_live_values=True, **filters)
-        .with_tags()
-        .with_live()
-        .with_stage()
-        .only(*INTEGRATION_FIELDS)
-    )
+    return Integration.objects.listing(**filters).with_tags().with_live().with_stage().only(*INTEGRATION_FIELDS)
 
 
 def serialize_integration(row: Integration) -> record_shapes.Integration:

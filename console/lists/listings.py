@@ -139,7 +139,6 @@ class ListQuery:
         names = [name for name in self.filters if not name.startswith(CUSTOM_PREFIX)]
         arguments: dict[str, Any] = {"search" if name == "q" else name: self.filters[name] for name in names}
         arguments["custom_values"] = self.custom_values
-        arguments["matches_live_values"] = True
         if arguments.get("system") and not (arguments.get("role") or arguments.get("live_on")):
             arguments["involving"] = arguments.pop("system")
         if arguments.get("provided_by") == ME:

@@ -23,13 +23,11 @@ def get_manager(model: str) -> Any:
     return apps.get_model("registry", model)._default_manager
 
 
-def list_conditions_now(filters: Mapping[str, AnyOf], *, matches_live_values: bool) -> list[Any]:
+def list_conditions_now(filters: Mapping[str, AnyOf]) -> list[Any]:
     conditions: list[Any] = []
     for name in ("type", "criticality"):
-        if filters[name] and matches_live_values:
+        if filters[name]:
             conditions.append(_states_value(name, _to_list(filters[name])))
-        elif filters[name]:
-            conditions.append(Q(**{f"{name}__in": _to_list(filters[name])}))
     for parties in _select_parties(filters):
         conditions += [_ever_had(parties), has_row(parties)]
     return conditions

@@ -72,7 +72,6 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         live_on: str = "",
         checked_before: str = "",
         checked_since: str = "",
-        matches_live_values: bool = False,
         custom_values: Mapping[str, str] | None = None,
     ) -> Self:
         """Select integrations that match all filters, by slug or value; "" means no filter. Both versions are loaded
@@ -82,7 +81,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         severity or "none", and `finding` the code of a rule. `involving` is a system that needn't be a party.
         `stage` is a `Stage` or RUNNING, and `provided_by` a team that has a provider's rights, or NOBODY.
 
-        Parties are those of the newest or a live version. With `matches_live_values`, so are type and criticality.
+        Parties, type and criticality are those of the newest or a live version.
         With `live_on`, all three are those of one version in production on that day.
         """
         integrations = self.select_related("current", "in_force", "owner").defer(*DOCUMENTS)
@@ -93,7 +92,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         if live_on:
             conditions = list_conditions_on(parse_day("live_on", live_on), version_filters)
         else:
-            conditions = list_conditions_now(version_filters, matches_live_values=matches_live_values)
+            conditions = list_conditions_now(version_filters)
         integrations = integrations.filter(*conditions)
         if checked_before:
             integrations = integrations.filter(was_checked_before("checked_before", checked_before))

@@ -24,7 +24,7 @@ FILTERS: dict[str, tuple[dict[str, Any], str]] = {
     "draft": ({"revision_state": "draft"}, "revision_draft"),
     "type": ({"type": "synchronous"}, "integration_of_type"),
     "criticality": ({"criticality": "critical"}, "integration_of_criticality"),
-    "live type": ({"type": "synchronous", "matches_live_values": True}, "integration_differs_from_live"),
+    "live type": ({"type": "synchronous"}, "integration_differs_from_live"),
     "errors": ({"findings": "error"}, "integration_with_errors"),
     "warnings": ({"findings": "warning"}, "integration_with_warnings"),
     "neither": ({"findings": "none"}, "integration_by_findings"),

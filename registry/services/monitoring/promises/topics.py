@@ -27,7 +27,7 @@ def check_topics(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
         if topic.name and evidence.environment.is_production:
             yield _check_topic(topic, evidence, now)
         if topic.dead_letter:
-            yield _check_queue(topic, evidence, now)
+            yield _check_queue(topic, evidence)
 
 
 def _check_topic(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
@@ -98,7 +98,7 @@ def _is_exchange(topic: Topic, evidence: Evidence) -> bool:
     return False
 
 
-def _check_queue(topic: Topic, evidence: Evidence, now: datetime) -> Promise:
+def _check_queue(topic: Topic, evidence: Evidence) -> Promise:
     promise = partial(Promise, Kind.DEAD_LETTER_QUEUE, "topics", f"Dead-letter queue {topic.dead_letter}")
     source = next((source for source in evidence.sources if _is_source_of(source, topic, evidence)), None)
     if source is None and topic.broker and topic.broker not in evidence.brokers:
