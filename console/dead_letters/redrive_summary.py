@@ -25,7 +25,7 @@ class Summary:
 
 
 def build(job: RedriveJob, *, may_read: bool) -> Summary:
-    """Summarize the waiting messages by cause. Examples need the right to read messages."""
+    """Summarize the waiting messages by cause. Examples and the texts of errors need the right to read messages."""
     waiting = RedriveItem.objects.filter(job=job, state=RedriveItem.State.WAITING).order_by("position")
     sample = waiting.select_related("letter__group").defer("letter__facts")[:SAMPLE_SIZE]
     items_by_cause: dict[int, list[RedriveItem]] = {}
@@ -37,5 +37,6 @@ def build(job: RedriveJob, *, may_read: bool) -> Summary:
     for items in causes:
         first = items[0]
         example = first if may_read else None
-        errors.append(SelectedError(first.letter.group.title, len(items), example, excerpts.get(first.letter_id, "")))
+        title = first.letter.group.title if may_read else first.letter.group.public_title
+        errors.append(SelectedError(title, len(items), example, excerpts.get(first.letter_id, "")))
     return Summary(errors, len(sample))

@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from django.contrib import messages
+from django.db.models import Exists, OuterRef
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
@@ -59,6 +60,7 @@ def sources(request: PageRequest, slug: str) -> HttpResponse:
     causes: Any = DeadLetterGroup.objects.filter(source__integration=integration, open_letters__gt=0)
     causes = causes.select_related("source__broker__environment").order_by("-open_letters", "pk")
     causes = causes.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT))
+    causes = causes.annotate(may_read=Exists(permissions.select_readable_sources(by).filter(pk=OuterRef("source"))))
     may_keep = permissions.may_manage_sources(by, integration)
     proposals = _list_proposals(integration)
     shared_sources = {proposal.source.pk: proposal.source for _, proposal in proposals if proposal.source}

@@ -24,7 +24,7 @@ from registry.design.record.field_names import name_field, rename_labels, spell_
 from registry.document import icons
 from registry.document.templatetags.basics import NOT_STATED, or_not_stated
 from registry.document.text import visible_text
-from registry.models import DeadLetter, Integration
+from registry.models import DeadLetter, DeadLetterGroup, Integration
 from registry.models.dead_letters.letters import strip_package
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
@@ -132,6 +132,11 @@ def letter_badge(letter: DeadLetter) -> SafeString:
     return (
         format_html('{} <span class="small soft">{}</span>', state_badge(status), note) if note else state_badge(status)
     )
+
+
+@register.filter
+def cause_title(group: DeadLetterGroup, may_read: bool) -> str:
+    return group.title if may_read else group.public_title
 
 
 @register.filter

@@ -407,7 +407,7 @@ def _validate_conventions(validator: Validator, conventions: dict[str, Any], mas
 def _require_reader_to_show_more(source: DeadLetterSource, fields: dict[str, Any], *, by: Person) -> None:
     """Require the right to read messages for a change that could expose their content.
 
-    The values that a header mapping extracts become part of causes, which people see without that right.
+    A mapped error class is shown without that right, and the sizes of causes tell how often a mapped value occurs.
     """
     paths = {name: fields.get(name, getattr(source, name)) for name in CONVENTIONS}
     if any(path not in ("", getattr(source, name)) for name, path in paths.items()):
@@ -419,7 +419,7 @@ def _require_reader_to_show_more(source: DeadLetterSource, fields: dict[str, Any
 def _require_reader(source: DeadLetterSource, action: str, *, by: Person) -> None:
     if not permissions.may_read_messages(by, source.pk):
         raise NotAllowed(
-            f"Only people who can read this source's messages can {action}, because causes show the values to others.",
+            f"Only people who can read this source's messages can {action}.",
             "Ask a lead of one of its teams.",
         )
 

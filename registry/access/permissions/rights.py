@@ -106,7 +106,7 @@ def select_readable_letters(person: Person) -> QuerySet[DeadLetter]:
 
 
 def may_read_messages(person: Person, source: int) -> bool:
-    """Whether the user may read the messages of this source. Counts and causes are visible with the integration."""
+    """Whether the user may read the messages of this source. Others only see counts and the classes of errors."""
     return person.is_active and select_readable_sources(person).filter(pk=source).exists()
 
 

@@ -212,7 +212,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
         raise Conflict(refusal, "Fix this first. Nothing is sent until then.")
     _set_state(locked_job, State.SELECTING, started_at=timezone.now(), is_report_due=True)
     event_data = {
-        "selector": locked_job.selector,
+        "selector": stored_selectors.hide_values(locked_job),
         "reason": locked_job.reason,
         "rate_per_minute": locked_job.rate_per_minute,
     }

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.content.term_matching import GRAMMAR
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
@@ -10,6 +11,19 @@ from registry.support.errors import Invalid
 from registry.support.sealing import DecryptionError, SourceCipher
 
 SEALED = "sealed_search"
+_PUBLIC_FILTERS = (
+    "letters",
+    "group",
+    "assignee",
+    "searches_closed",
+    "newest",
+    "shown_at",
+    "age",
+    "since",
+    "until",
+    "limit",
+)
+"""The other filters may quote a message."""
 
 
 def seal(selector: Selector, source: DeadLetterSource) -> dict[str, Any]:
@@ -31,3 +45,12 @@ def unseal(job: RedriveJob) -> dict[str, Any]:
         except DecryptionError as error:
             raise Invalid([Problem("search", "can't be decrypted", str(error))]) from None
     return filters
+
+
+def hide_values(job: RedriveJob) -> dict[str, Any]:
+    """Return the filters for the audit log, which is also open to people who may not read messages."""
+    filters = dict(job.selector)
+    filters.pop("grammar", None)
+    if filters.pop(SEALED, ""):
+        filters["search"] = HIDDEN
+    return {name: value if name in _PUBLIC_FILTERS else HIDDEN for name, value in filters.items()}

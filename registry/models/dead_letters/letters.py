@@ -22,6 +22,9 @@ UNKNOWN_CAUSE = "Cause not known"
 _PLACEHOLDER = re.compile("<(?:url|email|uuid|time|ip|hex|text|id|key|value|ref|n)>")
 _WORD = re.compile(r"(?<![\w'])[^\W\d_]{2,}")
 """A word that isn't quoted."""
+_CLASS_NAME = re.compile(r"[A-Za-z0-9_$+]*(?:Error|Exception|Fault)")
+"""Any word can be read as a class, such as the first one of “Smith: unknown customer”. These words are classes."""
+_BROKER_REASONS = ("rejected", EXPIRED, "maxlen", "delivery_limit")
 
 
 def strip_package(error_class: str) -> str:
@@ -65,7 +68,7 @@ class DeadLetterGroup(GuessedFailure):
     key = models.CharField(max_length=32)
     error_class = models.CharField(max_length=300, blank=True)
     message = models.CharField(max_length=300, blank=True)
-    """The normalized error message, which is also shown to people who may not read messages."""
+    """The normalized error message."""
     root_class = models.CharField(max_length=300, blank=True, db_default="")
     example = models.CharField(max_length=300, blank=True, db_default="")
     """The root exception's message in one of the failures, without masked values."""
@@ -99,12 +102,27 @@ class DeadLetterGroup(GuessedFailure):
         return error_class or self.summary or self.known_reason or UNKNOWN_CAUSE
 
     @property
+    def public_title(self) -> str:
+        """The title for people who may not read messages. An error's text may quote a message, so it has none of it."""
+        for name in map(strip_package, (self.root_class, self.error_class)):
+            if _CLASS_NAME.fullmatch(name):
+                return name
+        if self.is_cause_unknown or self.title in _BROKER_REASONS:
+            return self.title
+        return f"Cause {self.pk}"
+
+    @property
     def summary(self) -> str:
         """The error in words, with an ellipsis for each part that differs from case to case; "" without words."""
         text, placeholder_count = _PLACEHOLDER.subn("…", self.message)
         if placeholder_count and not _WORD.search(text):
             return ""
         return text
+
+    @property
+    def description(self) -> str:
+        """The text of the error, if it adds to the title."""
+        return next((text for text in (self.example, self.summary) if text not in ("", self.title)), "")
 
     @property
     def is_cause_unknown(self) -> bool:

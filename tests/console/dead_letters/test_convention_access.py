@@ -20,7 +20,7 @@ pytestmark = pytest.mark.slow
 
 API = "/api/v1/dead-letter-sources"
 JSON = "application/json"
-PRIVATE = "Quillfeather"
+PRIVATE = "QuillfeatherError"  # Only a value that looks like a class can be shown to others.
 REFUSAL = "Only people who can read this source's messages"
 
 
@@ -80,7 +80,7 @@ def test_the_console_the_api_and_files_refuse_alike(source, ada, convention):
 
 def test_removing_a_mask_does_not_publish_what_a_convention_reads(source, ada, cora, mallory):
     url = f"{API}/{source.pk}"
-    assert sign_in(cora).patch(url, {"masked": ["customer"], "error_message_header": "data"}, JSON).status_code == 200
+    assert sign_in(cora).patch(url, {"masked": ["customer"], "error_class_header": "customer"}, JSON).status_code == 200
     response = sign_in(ada).patch(url, {"masked": []}, JSON)
     collect_message(source)
     assert not is_published(source, mallory)
@@ -95,9 +95,3 @@ def test_an_administrator_keeps_and_clears_conventions(source, ada, cora, mallor
     assert browser.patch(url, {"error_class_header": "", "origin_header": ""}, JSON).status_code == 200
     refreshing.refresh_all()
     assert not is_published(source, mallory)
-
-
-def test_the_form_says_who_sees_the_values(source, cora):
-    assert "Everyone who can see this source" in text(
-        sign_in(cora).get(reverse("source-conventions", args=[source.pk]))
-    )

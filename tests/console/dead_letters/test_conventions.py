@@ -165,12 +165,12 @@ def test_the_time_of_a_failure_is_not_the_producers(source, kind, header, was_re
 def test_a_cleared_convention_leaves_no_value_in_a_cause(source, cora, mallory):
     post(source, cora, error_class_header="Message.topic")
     source.refresh_from_db()
-    letters.collect(source, build_message(1, topic="Walnut"))
+    letters.collect(source, build_message(1, topic="WalnutError"))
     client, url = sign_in(mallory), reverse("cause", args=[source.pk, source.letters.get().group_id])
-    assert "Walnut" in text(client.get(url))
+    assert "WalnutError" in text(client.get(url))
     post(source, cora, error_class_header="")
     refreshing.refresh_all()
-    assert "Walnut" not in text(client.get(url, follow=True))
+    assert "WalnutError" not in text(client.get(url, follow=True))
 
 
 NO_CONVENTIONS = dict.fromkeys((*FAILURE_CONVENTIONS, "id_header"), "")

@@ -367,7 +367,7 @@ def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterS
 def test_causes_do_not_mention_a_design_that_is_not_in_force(catalog: Any, ann: Person, by_ann: Client) -> None:
     bare = integrations.create(name="Bare", slug="bare", document=letters.build_document(), by=ann)
     source = letters.create_source(bare, letters.create_broker(Environment.objects.get(slug="production")))
-    for error in ("One", "Two"):
+    for error in ("OneError", "TwoError"):
         letters.create_letter(source, error_class=error)
     page_text = text(by_ann.get(reverse("source", args=[source.pk])))
     assert "One" in page_text and "Two" in page_text
