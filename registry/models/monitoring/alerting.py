@@ -61,6 +61,8 @@ class Alertmanager(ConnectedServer):
     """A list of `registry.formats.monitoring.inhibitions.Inhibition`."""
     has_counters = models.BooleanField(default=True, db_default=True)
     """Whether the last reading included /metrics."""
+    cluster_doubt = models.CharField(max_length=200, blank=True, default="", db_default="")
+    """Why the last reading may not hold for all Alertmanagers of a cluster."""
     notification_counts = models.JSONField(default=list, db_default=[])
     """A list of `registry.services.monitoring.alerting.notifications.Count`."""
     hidden_webhooks = models.JSONField(default=list, db_default=[])

@@ -1,4 +1,4 @@
-"""Reads an Alertmanager's routes, silences, alerts and counters: four requests, for any number of integrations."""
+"""Reads an Alertmanager's routes, silences, alerts and counters: a few requests, for any number of integrations."""
 
 import time
 from contextlib import suppress
@@ -18,6 +18,7 @@ from registry.formats.monitoring.routing_tree import LoadedRoute, UnknownPattern
 from registry.models import Alert, Alertmanager, LoadedRoutes
 from registry.services import promql
 from registry.services.monitoring import alerts
+from registry.services.monitoring.alerting.clusters import read_cluster
 from registry.services.monitoring.alerting.evidence import replace_contents
 from registry.services.monitoring.alerting.notifications import Count, count_notifications
 from registry.services.monitoring.alerting.set_up import list_own_receivers
@@ -90,9 +91,12 @@ def _fetch(server: Alertmanager) -> Snapshot:
         "hidden_webhooks": list(list_hidden_webhooks(configuration)),
         "own_receivers": list_own_receivers(routes, server.environment),
         "has_counters": False,
+        "cluster_doubt": "",
     }
     with suppress(promql.ServerError):  # A proxy may only pass the API on.
-        metrics, earlier = client.fetch_text("/metrics"), map(Count._make, server.notification_counts)
+        cluster = read_cluster(lambda: client.fetch_text("/metrics"))
+        metrics, earlier = cluster.metrics, map(Count._make, server.notification_counts)
+        columns["cluster_doubt"] = cluster.doubt
         columns["notification_counts"] = count_notifications(metrics, earlier, configuration["route"], time.time())
         columns["has_counters"] = "alertmanager_build_info" in metrics
     return Snapshot(

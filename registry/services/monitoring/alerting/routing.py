@@ -87,6 +87,8 @@ def _check_delivery(receiver: str, channel: str, alertmanager: Alertmanager) -> 
         return Verdict(State.NOT_DELIVERED, describe_failures(own))
     if any(count.channel == channel and not count.receiver for count in failing):
         return Verdict(State.NOT_KNOWN, describe_failures(failing), is_installation_wide=True)
+    if alertmanager.cluster_doubt:
+        return Verdict(State.NOT_KNOWN, alertmanager.cluster_doubt, is_installation_wide=True)
     return LOADED if alertmanager.has_counters else _NO_COUNTERS
 
 
