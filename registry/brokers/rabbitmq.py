@@ -54,7 +54,7 @@ from .base import (
     get_header,
 )
 from .rabbitmq_description import CLASSIC, EXCHANGE, QUORUM, RABBITMQ, STREAM
-from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue, read_setting
+from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue, read_dropping_limit, read_setting
 from .rabbitmq_routes import Router
 from .receipts import Receipt, RouteTrace, SentMessage
 
@@ -381,11 +381,30 @@ class RabbitMQ(Broker):
             amqp_message.table += (("BCC", [route.hidden_key]),)
         if reason := self._check_sendable(amqp_message):
             return SendOutcome(SendStatus.UNSENDABLE, reason)
-        position = rabbitmq_receipts.record_counts(self.management, self.router.list_queues(message, route))
+        queues = self.router.list_queues(message, route)
+        for queue in queues:
+            self._require_room(queue)
+        position = rabbitmq_receipts.record_counts(self.management, queues)
         outcome = self._publish(amqp_message, route.exchange, route.key)
         if outcome.sent == SendStatus.CONFIRMED:
             return SendOutcome(SendStatus.CONFIRMED, route.change, position)
         return outcome
+
+    def _require_room(self, queue: str) -> None:
+        """A full queue would confirm the message, and silently drop its oldest one."""
+        try:
+            settings = self.management.fetch_queue(queue)
+        except BrokerError:
+            return
+        limit = read_dropping_limit(settings)
+        if limit is None:
+            return
+        waiting = settings.get("messages_ready") or 0
+        # The queue's own count is current, but asking for it may take a permission.
+        with suppress(BrokerError), self._open_channel() as channel:
+            waiting = channel.queue_declare(queue, passive=True).message_count
+        if waiting >= limit:
+            raise BrokerBusy(f"{queue} is full, and would drop its oldest message.")
 
     def check_accepting(self) -> None:
         """RabbitMQ only tells of an alarm once a connection has published."""

@@ -162,9 +162,18 @@ class Management:
 def read_setting(queue: dict[str, Any], setting: str) -> Any:
     policy = queue.get("effective_policy_definition") or {}
     value = (queue.get("arguments") or {}).get(f"x-{setting}", policy.get(setting))
-    if setting == "message-ttl" and isinstance(value, int) and isinstance(policy.get(setting), int):
+    if setting in ("message-ttl", "max-length") and isinstance(value, int) and isinstance(policy.get(setting), int):
         return min(value, policy[setting])
     return value
+
+
+def read_dropping_limit(queue: dict[str, Any]) -> int | None:
+    """Return the number of waiting messages at which a new one pushes the oldest out, to nowhere."""
+    limit = read_setting(queue, "max-length")
+    is_dropping = read_setting(queue, "overflow") in (None, "drop-head")
+    keeps_dropped = read_setting(queue, "dead-letter-exchange") is not None
+    # With a limit of 0, a queue is always full, and only serves consumers that are ready.
+    return limit if limit and isinstance(limit, int) and is_dropping and not keeps_dropped else None
 
 
 def is_wait_queue(queue: dict[str, Any]) -> bool:

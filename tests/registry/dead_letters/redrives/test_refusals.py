@@ -171,9 +171,7 @@ def test_letter_dropped_by_a_full_queue_returns_through_dead_lettering(
 def test_silently_dropped_letter_is_presumed_resolved(
     source: DeadLetterSource, topic: QueueAddress, start_redrive: StartRedrive
 ) -> None:
-    """The broker confirms the message and then drops it without a notification. The handbook explains how to check for
-    this in advance.
-    """
+    """Without its management API, RabbitMQ doesn't tell a queue's limit."""
     for _ in range(2):
         factories.create_letter(source)
     assert drive(start_redrive()).state == "finished"
