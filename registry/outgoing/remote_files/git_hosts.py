@@ -44,7 +44,9 @@ def locate(url: str) -> Location:
     if match := _GITHUB.fullmatch(parts.path):
         if parts.hostname in ("github.com", "www.github.com"):
             return Location(match[3], f"https://raw.githubusercontent.com/{match[1]}/{match[2]}/")
-        return Location(match[3], f"{origin}/api/v3/repos/{match[1]}/contents/", f"?ref={match[2]}", accept=GITHUB_RAW)
+        is_hosted_by_github = (parts.hostname or "").endswith(".ghe.com")
+        api = f"{parts.scheme}://api.{parts.netloc}" if is_hosted_by_github else f"{origin}/api/v3"
+        return Location(match[3], f"{api}/repos/{match[1]}/contents/", f"?ref={match[2]}", accept=GITHUB_RAW)
     if parts.hostname == "bitbucket.org" and (match := _BITBUCKET.fullmatch(parts.path)):
         return Location(match[3], f"https://api.bitbucket.org/2.0/repositories/{match[1]}/src/{match[2]}/")
     if match := _GITEA.fullmatch(parts.path):

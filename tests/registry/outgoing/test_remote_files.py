@@ -66,6 +66,10 @@ def test_public_hosts_have_their_own_addresses_for_raw_files():
         == "https://raw.githubusercontent.com/a/b/v1/y%20z"
     )
     assert (
+        locate("https://acme.ghe.com/a/b/blob/v1/x").build_url("y")
+        == "https://api.acme.ghe.com/repos/a/b/contents/y?ref=v1"
+    )
+    assert (
         locate("https://bitbucket.org/a/b/src/v1/x").build_url("y")
         == "https://api.bitbucket.org/2.0/repositories/a/b/src/v1/y"
     )
