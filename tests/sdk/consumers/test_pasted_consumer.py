@@ -131,6 +131,14 @@ def test_before_a_signature_a_failure_neither_stops_it_nor_is_lost(shop):
         wait_until(lambda: shop.list_effects() == ["first", "last", "bad"], 60)
 
 
+@pytest.mark.parametrize("kind", ["redis"])
+def test_the_url_may_ask_for_text(shop):
+    separator = "&" if "?" in shop.variables["BROKER_URL"] else "?"
+    shop.variables["BROKER_URL"] += f"{separator}decode_responses=true"
+    with shop.consume():
+        wait_until(lambda: shop.list_effects() == ["first", "last"], 60)
+
+
 def test_a_dead_letter_is_read_redriven_and_counted(source, shop, oncall, ada):
     with shop.consume():
         wait_until(lambda: shop.list_effects() == ["first", "last"], 60)

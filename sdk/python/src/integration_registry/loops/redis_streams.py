@@ -26,6 +26,8 @@ class StreamListener:
         if not member:
             raise ValueError("member is empty: each process needs its own name")
         self._broker: Any = Redis.from_url(url, socket_timeout=30)
+        # The service's own URL may ask for text, but a dead letter has to keep its bytes.
+        self._broker.get_connection_kwargs()["decode_responses"] = False
         self._group, self._member, self._subscription = group, member, subscription
 
     def listen(self, loop: Loop) -> None:
