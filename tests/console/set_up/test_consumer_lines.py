@@ -14,7 +14,7 @@ from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
 from tests.queries import QueryLimit
 
 CONNECT = "/integrations/events/live/connect/"
-MAX_LINES = 29
+MAX_LINES = 30
 
 
 def create_events(by, **topic):
