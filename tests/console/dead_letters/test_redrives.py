@@ -520,14 +520,14 @@ def test_the_selection_is_shown_above_the_approval(
     critical: DeadLetterSource, ops_on_call: Person, zoe: Person, mallory: Person
 ) -> None:
     DeadLetterSource.objects.update(masked=["city"])
-    for error_class in ("NoStock", "NoStock", "NoAddress"):
+    for error_class in ("NoStockError", "NoStockError", "NoAddress"):
         letters.create_letter(critical, error_class=error_class, body=b'{"order": "SO-77", "city": "Malmo"}')
     letters.create_letter(critical, error_class="Unselected", state="parked")
     client, url = sign_in(ops_on_call), build_plan_url(critical)
     client.post(url, form(open_plan(client, url), "retry") | {"act": "send", "reason": "Back"})
     address = reverse("redrive", args=[select_messages(RedriveJob.objects.get()).pk])
     above, button, _ = text(sign_in(zoe).get(address)).partition("Approve and send")
-    assert button and "2 messages: NoStock" in above and "1 message: NoAddress" in above
+    assert button and "2 messages: NoStockError" in above and "1 message: NoAddress" in above
     assert "SO-77" in above and "Malmo" not in above and "Unselected" not in above
     outsider_page = text(sign_in(mallory).get(address))
-    assert "2 messages: NoStock" in outsider_page and "SO-77" not in outsider_page
+    assert "2 messages: NoStockError" in outsider_page and "SO-77" not in outsider_page
