@@ -1,4 +1,4 @@
-"""Keeps a failed test until it passes, or an owner dismisses it (ADRs 73 and 74)."""
+"""Keeps a failed test until it passes, or an owner dismisses it (ADR 73)."""
 
 from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
