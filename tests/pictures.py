@@ -38,6 +38,7 @@ class Picture:
 
 
 OUTAGE = Picture("problems", "ops", "/problems/")
+REVIEW = Picture("review", "cora", f"{PAYMENTS}/review/", height=812)
 HEALTHY = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
     Picture("charts", "ann", f"{PAYMENTS}/monitoring/charts/?period=month", height=860),
@@ -46,7 +47,6 @@ HEALTHY = (
     Picture("editor", "ann", "/integrations/delivery-slots/design/", value="overview.impact_if_down"),
     Picture("writing", "ann", f"{PAYMENTS}/design/", value=f"{RETRIES}.max_retries", height=940),
     Picture("history", "ann", f"{PAYMENTS}/changes/"),
-    Picture("review", "ivy", "/integrations/shop-to-catalogue/review/"),
     Picture("teams", "ivy", "/teams/", height=600),
     Picture("access", "ivy", "/people/#access"),
     Picture("people", "ivy", "/people/"),
@@ -57,7 +57,7 @@ HEALTHY = (
     Picture("redrive", "ops", "/dead-letters/1/?search=UnknownTenantException", link="Redrive"),
     Picture("observations", "ann", "/problems/?source=differences", height=640),
 )
-PICTURES = (*HEALTHY, OUTAGE)
+PICTURES = (*HEALTHY, REVIEW, OUTAGE)
 FIRST_STEPS = ("first-set-up", "first-new", "template", "first-draft", "first-submit", "first-token")
 """The pictures of an empty registry, on the way to its first token."""
 NAMES = {picture.name for picture in PICTURES} | set(FIRST_STEPS)
@@ -82,6 +82,7 @@ def main() -> None:
         wait_for_observations(pages["ann"])
         for picture in HEALTHY:
             take(pages[picture.username], picture)
+        take_review(pages["ann"], pages["cora"])
         take_outage(pages["ops"])
 
 
@@ -131,6 +132,18 @@ def follow_first_steps(page: Page) -> None:
     page.get_by_role("button", name="Issue a token").click()
     expect(page.get_by_text("Copy it now")).to_be_visible()
     save(page, "first-token")
+
+
+def take_review(author_page: Page, reviewer_page: Page) -> None:
+    """Submit the change of the README's tour, and show it to its first reviewer."""
+    author_page.goto(f"{PAYMENTS}/design/")
+    Author(author_page).write(f"{RETRIES}.max_retries", "1")
+    Author(author_page).finish()
+    author_page.get_by_text("Submit…").first.click()
+    author_page.get_by_label("What changed, and why").fill("A second retry keeps customers waiting at the checkout.")
+    with author_page.expect_navigation():
+        author_page.get_by_role("button", name="Sign and submit").click()
+    take(reviewer_page, REVIEW)
 
 
 def take_outage(page: Page) -> None:

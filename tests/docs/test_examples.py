@@ -1,6 +1,7 @@
 """The manual's files and programs do what their pages say."""
 
 import json
+import shutil
 
 import pytest
 import yaml
@@ -107,10 +108,22 @@ def test_the_first_call_reaches_the_provider(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_lines_of_the_readme_give_a_client():
-    with Registry() as registry, Provider() as provider:
-        registry.publish(1, endpoint=provider.url)
-        program = EXAMPLES["three lines"].text.replace("http://127.0.0.1:8000", registry.url)
-        assert "://" not in program.replace(registry.url, "")
-        exec(program + "payments.get('payments'); payments.close(); registry.close()", {"token": TOKEN})
-    assert len(provider.seen) == 1
+def test_the_client_of_the_readme_also_starts_while_the_registry_is_down(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    call = "payments.get('payments'); held = registry.integration('orders-to-payments').held; "
+    with Provider() as provider:
+        names = {"token": TOKEN, "payments_url": provider.url}
+        with Registry() as registry:
+            registry.publish(1, endpoint=provider.url)
+            program = EXAMPLES["three lines"].text.replace("http://127.0.0.1:8000", registry.url)
+            assert "://" not in program.replace(registry.url, "")
+            program += call + "payments.close(); registry.close()"
+            exec(program, names)
+
+        exec(program, names)
+        assert names["held"].settings.release == 1
+
+        shutil.rmtree("settings-cache")
+        exec(program, names)
+        assert names["held"] is None
+    assert len(provider.seen) == 3

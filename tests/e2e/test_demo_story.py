@@ -1,4 +1,4 @@
-"""The demo's story, as the README tells it, with only the processes of `make run`. Step 5 needs a Prometheus."""
+"""The demo's story, as the manual tells it, with only the processes of `make run`. Drift needs a Prometheus."""
 
 import re
 from collections.abc import Callable
