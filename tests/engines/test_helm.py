@@ -45,12 +45,12 @@ def test_installation_upgrades_and_a_changed_secret(tmp_path, certificate, monke
         run(create_secrets + install)
         first_pods = wait_for_new_pods(api, {})
 
-        assert "registry-migrate" in run(upgrade.replace("0.11.1", FAILING_TAG), status=1)
+        assert "registry-migrate" in run(upgrade.replace("0.12.1", FAILING_TAG), status=1)
         assert list_running_pods(api) == first_pods
 
         run(upgrade)
         second_pods = wait_for_new_pods(api, first_pods)
-        assert set(second_pods.values()) == {"images.example.com/registry:0.11.1"}
+        assert set(second_pods.values()) == {"images.example.com/registry:0.12.1"}
 
         run(read_script("containers.md", "Change a Secret"))
         assert {"EMAIL_URL", "SECRET_KEY"} <= api.get(PODS.replace("pods", "secrets/registry")).json()["data"].keys()
