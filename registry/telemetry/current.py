@@ -1,4 +1,4 @@
-"""The one current reading of a contract in an environment, and its words. Every page and check uses it (ADR 41)."""
+"""The one current reading of a contract in an environment, and its words. Every page and check uses it (ADR 69)."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
