@@ -129,10 +129,10 @@ def list_signers(review: Review, roles: Iterable[Role], *, without_draft: bool =
 
     `without_draft` is for a change that puts the open draft aside, so that its editors can approve.
     """
-    return _choose_signers(review, roles, load_candidates([review], without_draft=without_draft))
+    return choose_signers(review, roles, load_candidates([review], without_draft=without_draft))
 
 
-def _choose_signers(review: Review, roles: Iterable[Role], candidates: Candidates) -> list[Signers]:
+def choose_signers(review: Review, roles: Iterable[Role], candidates: Candidates) -> list[Signers]:
     author = review.submitted_by
     teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
     groups = review.requirement.get("teams", {})
@@ -225,6 +225,6 @@ def list_awaited_signers(open_review: Review, candidates: Candidates | None = No
     signer_ids = get_signed_ids(open_review)
     return [
         (signers.role, [person for person in signers.people if person.pk not in signer_ids])
-        for signers in _choose_signers(open_review, open_review.minimums, candidates or load_candidates([open_review]))
+        for signers in choose_signers(open_review, open_review.minimums, candidates or load_candidates([open_review]))
         if signed_counts[signers.role] < open_review.minimums[signers.role]
     ]

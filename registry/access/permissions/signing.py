@@ -259,6 +259,8 @@ class _Eligibility:
         """Return the user's latest signature in this role in an earlier round, if the role's sections, the API
         descriptions and the author's dispute are the same. A withdrawal also rules out the signatures before it.
         """
+        if self.review.round == 1:
+            return None
         earlier = SignOff.objects.filter(review__revision=self.review.revision_id, role=role, person=self.person)
         sign_off = earlier.filter(authority=authority).order_by("-review__round", "-id").first()
         if sign_off is None or sign_off.is_withdrawn or sign_off.review_id == self.review.pk:

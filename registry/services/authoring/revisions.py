@@ -39,8 +39,10 @@ _KINDS_OF_EDIT = {IMPORTED: DraftEdit.Kind.IMPORT, "revision.restored": DraftEdi
 
 
 @transaction.atomic
-def start_draft(integration: Integration, *, by: Person) -> Revision:
-    """Start the next version as a copy of the one in force."""
+def start_draft(
+    integration: Integration, *, by: Person, record: DesignRecord | None = None, source: Source | None = None
+) -> Revision:
+    """Start the next version as a copy of the one in force. `record`, from the file `source`, is its first save."""
     permissions.require_writer(by, integration)
     locked_integration = locks.lock_integration(integration.pk)
     _refuse_retired(locked_integration)
@@ -49,9 +51,8 @@ def start_draft(integration: Integration, *, by: Person) -> Revision:
     base = locked_integration.in_force
     assert base is not None
     draft = build_successor(locked_integration, base, by=by)
-    write(locked_integration, draft, base.record, at=draft.created_at)
+    _store(draft, base.record, at=draft.created_at)
     locked_integration.current = draft
-    locked_integration.save()
     events.record(
         "revision.started",
         by=by,
@@ -59,6 +60,11 @@ def start_draft(integration: Integration, *, by: Person) -> Revision:
         subject=format_subject(draft),
         data={"based_on": base.version},
     )
+    # Saving checks and indexes the draft, so the copy needs neither.
+    if record is not None and documents.hash_content(record) != draft.content_hash:
+        return _save_record(locked_integration, draft, record, source, by=by)
+    _check_and_index(locked_integration, draft, base.record, at=draft.created_at)
+    locked_integration.save()
     return draft
 
 
@@ -163,9 +169,15 @@ def save(
     # A program's document is saved as it was sent, or its file would differ from the draft for ever.
     if not keeps_answers:
         record = documents.end_answers(record)
+    return _save_record(integration, locked_draft, record, source, by=by)
+
+
+def _save_record(
+    integration: Integration, draft: Revision, record: DesignRecord, source: Source | None, *, by: Person
+) -> Revision:
     if source is None:
-        return replace(integration, locked_draft, record, by=by)
-    return replace(integration, locked_draft, record, by=by, kind=IMPORTED, event_data={"imported": source.event_data})
+        return replace(integration, draft, record, by=by)
+    return replace(integration, draft, record, by=by, kind=IMPORTED, event_data={"imported": source.event_data})
 
 
 def list_findings(revision: Revision) -> list[Finding]:
@@ -251,10 +263,18 @@ def parse(document: Mapping[str, Any]) -> DesignRecord:
 
 def write(integration: Integration, revision: Revision, record: DesignRecord, *, at: datetime) -> None:
     """Write a record to a version and to the index. The caller saves the integration."""
+    _store(revision, record, at=at)
+    _check_and_index(integration, revision, record, at=at)
+
+
+def _store(revision: Revision, record: DesignRecord, *, at: datetime) -> None:
     guards.refuse_in_record(record)
     set_record(revision, record, at=at)
-    integration.updated_at = at
     revision.save()
+
+
+def _check_and_index(integration: Integration, revision: Revision, record: DesignRecord, *, at: datetime) -> None:
+    integration.updated_at = at
     findings = scoping.redact(check_record_unredacted(revision, record, reuses=len(record.contracts) > 1))
     revision.__dict__[FINDINGS_ATTRIBUTE] = (record, findings)
     indexing.rewrite(integration, revision, record, findings, at=at)
@@ -272,7 +292,7 @@ def set_record(revision: Revision, record: DesignRecord, *, at: datetime) -> Non
 
 def note_contribution(revision: Revision, *, by: Person, at: datetime) -> None:
     """Record that the user edited the version, and so can't approve it."""
-    Contribution.objects.get_or_create(revision=revision, person=by, defaults={"first_at": at})
+    Contribution.objects.bulk_create([Contribution(revision=revision, person=by, first_at=at)], ignore_conflicts=True)
 
 
 def copy_editors_from_aside(source: Revision, draft: Revision) -> None:

@@ -176,8 +176,9 @@ def submit(entry: ChangeSetEntry, *, by: Person, seen: Preview, **submission: An
     if (integration.in_force.content_hash, documents.hash_content(record)) != (seen["base_hash"], seen["content_hash"]):
         raise Conflict("It has changed since the preview.")
     if draft.approved_at:
-        draft = revisions.start_draft(integration, by=by)
-    draft = revisions.save(draft, documents.dump(record), by=by, if_match=draft.etag)
+        draft = revisions.start_draft(integration, by=by, record=record)
+    else:
+        draft = revisions.save(draft, documents.dump(record), by=by, if_match=draft.etag)
     revisions.note_contribution(draft, by=entry.change_set.created_by, at=draft.updated_at)
     open_review(entry, draft, by=by, seen=seen, **submission)
 

@@ -13,7 +13,7 @@ from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
 from registry.services import briefings
-from registry.services.signers import get_signed_ids, list_deputies, list_signers
+from registry.services.signers import Candidates, choose_signers, get_signed_ids, list_deputies, load_candidates
 
 MAX_LINES = 15
 MAX_RISKS = 5
@@ -28,11 +28,11 @@ class Request:
     stands_out: bool = False
 
 
-def find_roles(review: Review) -> dict[Person, Role]:
+def find_roles(review: Review, candidates: Candidates | None = None) -> dict[Person, Role]:
     """Return everybody who can give a missing signature, also as a delegate, each with their first such role."""
     signed_ids = get_signed_ids(review)
     roles: dict[Person, Role] = {}
-    for signers in list_signers(review, review.count_missing_signatures()):
+    for signers in choose_signers(review, review.count_missing_signatures(), candidates or load_candidates([review])):
         for person in signers.people:
             if person.pk not in signed_ids:
                 roles.setdefault(person, signers.role)

@@ -119,5 +119,6 @@ def _save(step: record_plans.Step, text: str, *, by: Person) -> Revision:
         return integration.current
     if step.action == "none":
         return step.current
-    draft = revisions.start_draft(step.current.integration, by=by) if step.action == "start_draft" else step.current
-    return revisions.save(draft, document, by=by, if_match=draft.etag, source=source, keeps_answers=True)
+    if step.action == "start_draft":
+        return revisions.start_draft(step.current.integration, by=by, record=step.file.record, source=source)
+    return revisions.save(step.current, document, by=by, if_match=step.current.etag, source=source, keeps_answers=True)

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import asdict
+from itertools import batched
 
 from django.db import transaction
 from django.utils import timezone
@@ -15,12 +16,15 @@ from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import DesignRecord
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, Revision
-from registry.services import real_calls
+from registry.services import real_calls, signers
 from registry.services.audit import events
 from registry.services.authoring import descriptions, verdicts
 from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.traffic import Traffic, load_traffic
 from registry.services.validation import clean_line, mask_and_advise
+
+BATCH_SIZE = 50
+"""The query for the signers of a batch has a condition for each review."""
 
 
 @transaction.atomic
@@ -90,14 +94,13 @@ def _list_requests(change_set: ChangeSet) -> dict[Person, list[sign_requests.Req
     summaries = {entry.pk: Summary.from_json(entry.summary) for entry in entries}
     largest = find_largest_group({entry.pk: Summary.from_json(entry.short_summary) for entry in entries})
     requests: defaultdict[Person, list[sign_requests.Request]] = defaultdict(list)
-    for entry in entries:
-        review = entry.review
-        assert review is not None
-        if not review.is_open:
-            continue
-        for person, role in sign_requests.find_roles(review).items():
-            stands_out = bool(largest) and entry.pk not in largest and not person.is_restricted
-            requests[person].append(sign_requests.Request(review, role, summaries[entry.pk], stands_out))
+    open_reviews = {entry.pk: entry.review for entry in entries if entry.review and entry.review.is_open}
+    for keys in batched(open_reviews, BATCH_SIZE, strict=False):
+        candidates = signers.load_candidates([open_reviews[key] for key in keys])
+        for key in keys:
+            for person, role in sign_requests.find_roles(open_reviews[key], candidates).items():
+                stands_out = bool(largest) and key not in largest and not person.is_restricted
+                requests[person].append(sign_requests.Request(open_reviews[key], role, summaries[key], stands_out))
     return requests
 
 

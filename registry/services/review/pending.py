@@ -46,9 +46,16 @@ def add(
     )
 
 
-@transaction.atomic
 def send(revision: Revision, *, by: Person) -> int:
     """Send all pending comments of a user, with one notice per recipient. If one comment is refused, none is sent."""
+    # Each submission and signature comes here, and few have comments.
+    if not PendingComment.objects.filter(person=by, revision=revision).exists():
+        return 0
+    return _send_under_lock(revision, by)
+
+
+@transaction.atomic
+def _send_under_lock(revision: Revision, by: Person) -> int:
     _, locked_revision = locks.lock_revision(revision.pk)
     pending_comments = list(PendingComment.objects.filter(person=by, revision=revision).select_related("thread"))
     if not pending_comments:

@@ -61,8 +61,7 @@ def submit_and_sign(
             raise Conflict("This change has new warnings.", "Read them, say why in the note, and send it again.")
         if current and current.pk == seen.draft_id:
             putting_aside.put_aside(current, by=by, makes_room=True)
-        draft = revisions.start_draft(integration, by=by)
-        draft = revisions.replace(draft.integration, draft, record, by=by)
+        draft = revisions.start_draft(integration, by=by, record=record)
         justifications = _get_approval(base).justifications | dict.fromkeys(new_keys, note)
         review = submitting.submit(
             draft,

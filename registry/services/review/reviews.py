@@ -306,7 +306,7 @@ def sign_confirmed(
     review_notices.close_sign_request(review, by)
     if sign_off.authority_id != by.pk:
         review_notices.notify_delegation_used(review, sign_off)
-    Visit.objects.get_or_create(person=by, revision=revision, defaults={"review": review, "at": now})
+    Visit.objects.bulk_create([Visit(person=by, revision=revision, review=review, at=now)], ignore_conflicts=True)
     event_data: dict[str, Any] = {
         "role": role.value,
         "printed_name": sign_off.printed_name,
@@ -538,14 +538,14 @@ def _require_role(review: Review, role: Role, by: Person) -> RoleOffer:
     offer = next((candidate for candidate in permissions.list_role_offers(by, review) if candidate.role == role), None)
     if offer is None:
         raise NotAllowed(f"This review doesn't need a signature as {role.label.lower()}.", "See the review page.")
+    if offer.allowed:
+        return offer
     signer_names = [sign_off.printed_name for sign_off in review.sign_offs.filter(role=role, voided_at=None)]
     if len(signer_names) >= review.minimums[role]:
         raise Conflict(
             f"{', '.join(signer_names)} signed as {role.label.lower()} already.", "There is nothing left to sign."
         )
-    if not offer.allowed:
-        raise NotAllowed(offer.reason, "See the review page for who may sign.")
-    return offer
+    raise NotAllowed(offer.reason, "See the review page for who may sign.")
 
 
 def _explain_change(review: Review, seen_hash: str) -> tuple[str, str]:

@@ -1,6 +1,7 @@
 """Drafts are created, saved with If-Match, and submitted."""
 
 import pytest
+from django.db import transaction
 
 from registry.design.record.findings import Problem
 from registry.models import (
@@ -8,6 +9,7 @@ from registry.models import (
     Event,
     IndexedContract,
     IndexedEvent,
+    IndexedFinding,
     IndexedParty,
     IndexedTopic,
     Integration,
@@ -15,6 +17,7 @@ from registry.models import (
     Person,
     Review,
     Revision,
+    SearchEntry,
 )
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.review import reviews, submitting
@@ -223,6 +226,34 @@ def test_next_draft_copies_the_version_in_force(approved: Integration, ann: Pers
     assert IndexedParty.objects.filter(revision=draft).count() == 2
     with pytest.raises(Conflict):
         revisions.start_draft(approved, by=ann)
+
+
+def read_newest_version() -> list[object]:
+    """Return what a save leaves behind, without keys and times."""
+    integration = Integration.objects.get()
+    draft = integration.current
+    assert draft is not None
+    return [
+        (integration.purpose, integration.search_text, integration.errors, integration.warnings),
+        (draft.version, draft.etag, draft.document, draft.section_hashes, draft.edit_count),
+        list(draft.contributions.values_list("person")),
+        list(draft.edits.values_list("kind", "changes")),
+        list(IndexedContract.objects.filter(revision=draft).values_list("name", "is_compared")),
+        sorted(IndexedFinding.objects.filter(revision=draft).values_list("code", "count")),
+        sorted(SearchEntry.objects.filter(integration=integration).values_list("pointer", "digest")),
+        list(Event.objects.filter(chain=integration.slug).order_by("pk").values_list("kind", "subject", "data")),
+    ]
+
+
+@pytest.mark.parametrize("document", [WARNED, sample_data.DOCUMENT], ids=["changed", "unchanged"])
+def test_starting_a_draft_with_a_record_equals_starting_and_saving(approved, ann, document) -> None:
+    with transaction.atomic():
+        draft = revisions.start_draft(approved, by=ann)
+        revisions.save(draft, document, by=ann, if_match=draft.etag)
+        expected = read_newest_version()
+        transaction.set_rollback(True)
+    revisions.start_draft(approved, by=ann, record=revisions.parse(document))
+    assert read_newest_version() == expected
 
 
 def test_an_approved_text_is_never_saved(approved: Integration, ann: Person) -> None:
