@@ -9,9 +9,8 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.core.exceptions import ValidationError
 from django.core.validators import URLValidator
 from django.db import models, transaction
-from django.db.models import CharField, OuterRef, QuerySet, Value
-from django.db.models.fields.json import KT
-from django.db.models.functions import Concat, JSONArray
+from django.db.models import OuterRef
+from django.db.models.functions import JSONArray
 
 from registry.access import permissions, scoping
 from registry.design.record import DesignRecord
@@ -20,18 +19,16 @@ from registry.design.rules import Catalog
 from registry.models import (
     AttachedFile,
     CustomField,
-    Description,
     Environment,
-    Handover,
     HouseRule,
     IndexedParty,
-    Integration,
     Membership,
     Organisation,
     Person,
     ReleaseCounter,
     System,
     Team,
+    sql,
 )
 from registry.models.monitoring import measurements
 from registry.services import locks, obstacles, search_entries, system_index
@@ -340,12 +337,25 @@ def _collect_system_names(record: DesignRecord) -> set[str]:
     return collect_spellings(record) | {record.topology.gateway_slug}
 
 
-def _select_description_secrets(integration_id: int | None) -> QuerySet[Description, tuple[str, str]]:
-    """Select the descriptions with secrets that the unapproved version has added, as their name and the places."""
-    unsigned = Description.objects.filter(integration=integration_id or 0, revision__approved_at=None)
-    with_secrets = unsigned.annotate(places=KT("options__secrets")).filter(places__regex=".")
-    text = Concat("name", Value(" "), "places", output_field=CharField())
-    return with_secrets.order_by().values_list(text, Value("secret"))
+# `secrets` has the descriptions with secrets that the unapproved version has added, each as its name and the places.
+_NAMES_AND_SWITCHES = """
+SELECT ARRAY(SELECT slug FROM registry_team WHERE slug = ANY(%(teams)s)) AS teams,
+    ARRAY(SELECT slug FROM registry_environment) AS environments,
+    (SELECT slug FROM registry_integration WHERE id = %(integration)s) AS slug,
+    ARRAY(
+        SELECT concat_ws(' ', system_slug, named_team_slug, team_slug) FROM registry_handover
+        WHERE integration_id = %(integration)s
+    ) AS handovers,
+    ARRAY(
+        SELECT DISTINCT ARRAY[description.name, options ->> 'secrets'] FROM registry_description description
+        JOIN registry_revision revision ON revision.id = description.revision_id
+        WHERE description.integration_id = %(integration)s AND approved_at IS NULL AND options ->> 'secrets' <> ''
+    ) AS secrets,
+    EXISTS(SELECT FROM registry_customfield WHERE subject = %(subject)s) AS has_fields,
+    NOT EXISTS(SELECT FROM registry_organisation WHERE NOT requires_completeness) AS requires_completeness,
+    NOT EXISTS(SELECT FROM registry_organisation WHERE NOT requires_details) AS requires_details,
+    EXISTS(SELECT FROM registry_organisation WHERE allows_open_details) AS allows_open_details
+"""
 
 
 def _load_catalog(records: Sequence[DesignRecord], integration_id: int | None) -> Catalog:
@@ -364,37 +374,25 @@ def _load_catalog(records: Sequence[DesignRecord], integration_id: int | None) -
     measured_loads: dict[tuple[str, str, str], int] = {}
     for consumer, *_, system_loads, _ in rows:
         measured_loads |= {(contract, consumer, provider): load for contract, provider, load in system_loads}
-    # One statement, because every save of a draft runs it. Most organisations need no further ones.
-    team_names = Team.objects.filter(slug__in=teams).order_by().values_list("slug", Value("team"))
-    environment_names = Environment.objects.order_by().values_list("slug", Value("environment"))
-    field_subjects = CustomField.objects.order_by().values_list("subject", Value("field"))
-    checklist = Organisation.objects.filter(requires_completeness=False).values_list("name", Value("checklist"))
-    only_blanks = Organisation.objects.filter(requires_details=False).values_list("name", Value("only_blanks"))
-    open_details = Organisation.objects.filter(allows_open_details=True).values_list(Value(""), Value("open_details"))
-    handover = Concat("system_slug", Value(" "), "named_team_slug", Value(" "), "team_slug")
-    handovers = Handover.objects.filter(integration=integration_id).values_list(handover, Value("handover"))
-    slugs = Integration.objects.filter(pk=integration_id or 0).order_by().values_list("slug", Value("integration"))
-    switches = (checklist, only_blanks, open_details)
-    secrets = _select_description_secrets(integration_id)
-    names = list(team_names.union(environment_names, field_subjects, handovers, slugs, secrets, *switches).order_by())
-    secret_places = sorted(text.partition(" ") for text, noun in names if noun == "secret")
-    has_fields = (CustomField.Subject.INTEGRATION.value, "field") in names
+    # Plain SQL, because every save of a draft and every file of a plan runs it.
+    subject = CustomField.Subject.INTEGRATION
+    [stored] = sql.select(_NAMES_AND_SWITCHES, teams=sorted(teams), integration=integration_id, subject=subject.value)
     return Catalog(
         systems=frozenset(system for system, *_ in rows),
         system_names={system: name for system, _, _, name, *_ in rows},
         owners={system: team for system, team, *_ in rows if team},
         external_systems=frozenset(system for system, _, is_external, *_ in rows if is_external),
-        teams=frozenset(slug for slug, noun in names if noun == "team"),
-        environments=frozenset(slug for slug, noun in names if noun == "environment"),
+        teams=frozenset(stored.teams),
+        environments=frozenset(stored.environments),
         measured_loads=measured_loads,
-        requires_completeness=all(noun != "checklist" for _, noun in names),
-        requires_details=all(noun != "only_blanks" for _, noun in names),
-        allows_open_details=("", "open_details") in names,
-        handovers=frozenset(name for name, noun in names if noun == "handover"),
-        slug=next((slug for slug, noun in names if noun == "integration"), ""),
+        requires_completeness=stored.requires_completeness,
+        requires_details=stored.requires_details,
+        allows_open_details=stored.allows_open_details,
+        handovers=frozenset(stored.handovers),
+        slug=stored.slug or "",
         house_rules=tuple(rule.parse() for rule in HouseRule.objects.all()),
-        custom_fields=CustomField.load(CustomField.Subject.INTEGRATION) if has_fields else (),
+        custom_fields=CustomField.load(subject) if stored.has_fields else (),
         system_values={system: values for system, *_, values in rows},
-        description_secrets=tuple((name, places) for name, _, places in secret_places),
+        description_secrets=tuple((name, places) for name, places in sorted(stored.secrets)),
         attachment_sizes=dict(AttachedFile.objects.filter(pk__in=digests).values_list("pk", "size")),
     )
