@@ -186,7 +186,10 @@ class RedriveList(Endpoint):
         cursor, size = query_params.pop_paging(params, default=20, limit=100)
         page = paginate(queryset, order="-requested_at", cursor=cursor, size=size)
         progress_by_job = jobs.load_progress(page.rows)
-        fields = query_params.serialize_page(request, page, lambda job: serialize_redrive(job, progress_by_job[job.pk]))
+        may_read = permissions.may_read_messages(get_person(request), source.pk)
+        fields = query_params.serialize_page(
+            request, page, lambda job: serialize_redrive(job, progress_by_job[job.pk], may_read=may_read)
+        )
         return shapes.Redrives(**fields)
 
     @describe_letters(shapes.Redrive, *PROBLEMS, status=201, request=shapes.NewRedrive, operation_id="draft_redrive")
@@ -221,14 +224,15 @@ class RedriveList(Endpoint):
             needs_evidence=body.needs_evidence,
             by=by,
         )
-        return build_json_response(serialize_redrive(job), status=201)
+        return build_json_response(serialize_redrive(job, may_read=True), status=201)
 
 
 class RedriveDetail(Endpoint):
     @describe_letters(shapes.Redrive, "not-found", operation_id="get_redrive")
     def get(self, request: Request, key: int) -> shapes.Redrive:
         """Get a redrive with its current progress."""
-        return serialize_redrive(get_redrive(key))
+        job = get_redrive(key)
+        return serialize_redrive(job, may_read=permissions.may_read_messages(get_person(request), job.source_id))
 
     @describe_letters(shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive")
     def post(self, request: Request, key: int) -> shapes.Redrive:
@@ -241,7 +245,7 @@ class RedriveDetail(Endpoint):
             jobs.change_rate(job, body.rate_per_minute or 0, by=by)
         else:
             ACTIONS[body.act](job, by, body.reason)
-        return serialize_redrive(get_redrive(key))
+        return serialize_redrive(get_redrive(key), may_read=permissions.may_read_messages(by, job.source_id))
 
 
 class ResolvedReports(Endpoint):
@@ -304,7 +308,7 @@ def get_letter_fields(letter: DeadLetter) -> dict[str, object]:
     return fields | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
 
 
-def serialize_redrive(job: RedriveJob, progress: Progress | None = None) -> shapes.Redrive:
+def serialize_redrive(job: RedriveJob, progress: Progress | None = None, *, may_read: bool) -> shapes.Redrive:
     counts = asdict(progress or jobs.load_progress([job])[job.pk])
     # Scripts take `sent == total` for a success, and wait until the results add up to the total.
     counts["total"] += job.skipped_envelopes
@@ -316,5 +320,12 @@ def serialize_redrive(job: RedriveJob, progress: Progress | None = None) -> shap
         needs_second=job.second_because,
         requested_by=job.requested_by.username,
         approved_by=job.approved_by.username if job.approved_by else None,
+        plan=job.plan if may_read else _keep_public_fields(job.plan),
         progress=shapes.RedriveProgress(**counts),
     )
+
+
+def _keep_public_fields(plan: dict[str, Any]) -> dict[str, Any]:
+    """Other fields of a plan quote messages, such as their keys and origins."""
+    public_names = ("broker", "topic", "groups", "warnings", "passed_checks")
+    return {name: value for name, value in plan.items() if name in public_names or isinstance(value, int | None)}

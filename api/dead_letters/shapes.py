@@ -318,7 +318,8 @@ class Redrive(Shape):
     plan: dict[str, Any]
     """The plan when it was created, as the dialog shows it. `warnings` has the worst first, each with a `code`, a
     `mark`, a `title` and a `detail`. The `letters` of the `groups` add up to `chosen`, of which `left_out` stay open.
-    `events` is how many messages the destinations get, or null if there are too many to compare.
+    `events` is how many messages the destinations get, or null if there are too many to compare. People who may
+    not read the messages only get the numbers, the destination, the groups and the checks.
     """
     progress: RedriveProgress
     """The current progress."""

@@ -166,7 +166,7 @@ def test_redrive_that_skips_envelopes_is_no_success(founder, stream, fail, mappi
     background.drive_redrives()
 
     job.refresh_from_db()
-    redrive = serialize_redrive(job)
+    redrive = serialize_redrive(job, may_read=True)
     assert (job.plan["sending"], job.plan["skipped_envelopes"], len(stream.messages())) == (1, 1, 1)
     assert (redrive.state, redrive.progress.total, redrive.progress.sent) == ("finished", 2, 1)
     assert "1 message is skipped" in redrive.trouble

@@ -28,6 +28,7 @@ ERRORS = (
     {"x-exception-stacktrace": f"{NAME}: unknown customer\n\tat shop.{NAME}.bill(Shop.java:1)"},
     {"MT-Reason": f"{NAME} refused"},
     {"x-registry-error-message": "Too early", "x-registry-group": NAME},
+    {"x-registry-error-message": "Elsewhere", "x-registry-topic": f"orders.{NAME}", "ce_type": NAME},
 )
 FILTERS = (
     {"q": NAME},

@@ -212,10 +212,10 @@ def test_celery_tasks_are_separate_causes_with_their_own_ids(source):
         ({"error": True, "error-count": "3"}, "Cause not known"),
     ],
 )
-def test_plain_headers_give_a_cause_in_words(source, ops, headers, title):
+def test_plain_headers_give_a_cause_in_words(source, cora, headers, title):
     letters.collect(source, BrokerMessage("1", b"{}", tuple(headers.items())))
     assert source.groups.get().title == title
-    page = sign_in(ops).get(reverse("source", args=[source.pk]))
+    page = sign_in(cora).get(reverse("source", args=[source.pk]))
     assert title in text(page) and b"&lt;" not in page.content
 
 
