@@ -2,6 +2,7 @@
 
 import json
 import re
+from typing import Any
 
 import pytest
 from bs4 import BeautifulSoup
@@ -30,7 +31,7 @@ ERRORS = (
     {"x-registry-error-message": "Too early", "x-registry-group": NAME},
     {"x-registry-error-message": "Elsewhere", "x-registry-topic": f"orders.{NAME}", "ce_type": NAME},
 )
-FILTERS = (
+FILTERS: tuple[dict[str, Any], ...] = (
     {"q": NAME},
     {"body": NAME},
     {"search": NAME},
