@@ -66,7 +66,7 @@ def send_preview(person, action: str = "submit/", **typed):
     return post(person, action, fields | typed)
 
 
-def sign_all(*people):
+def sign_all(*people) -> None:
     for person in people:
         if chosen := list_boxes(open_page(person), only_ticked=False):
             post(person, "sign/", {"chosen": chosen})
