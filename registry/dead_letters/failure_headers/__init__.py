@@ -38,10 +38,12 @@ FAMILIES: list[Family] = [
     *amqp.FAMILIES,
 ]
 """Libraries come before brokers, because the library that ran the consumer knows more about the failure."""
-OWNED = build_name_set((REGISTRY_PREFIX, *(name for family in FAMILIES for name in family.owned_names)))
+SYMFONY_FAILED = r"x-message-stamp-symfony\component\messenger\stamp\senttofailuretransportstamp"
+"""Symfony Messenger drops a message that fails with this header, instead of sending it to its failure queue again."""
+OWNED = build_name_set((REGISTRY_PREFIX, SYMFONY_FAILED, *(name for family in FAMILIES for name in family.owned_names)))
 UNSENT_PROPERTIES = ("amqp:expiration", "amqp:user_id")
 """RabbitMQ refuses another user's ID, and a message that expires would be lost again."""
-CARRIED_OTHERWISE = build_name_set((REGISTRY_PREFIX, "sqs:", "nats:", "nats-msg-id", "x-stream-offset"))
+CARRIED_OTHERWISE = build_name_set((REGISTRY_PREFIX, SYMFONY_FAILED, "sqs:", "nats:", "nats-msg-id", "x-stream-offset"))
 """Headers that are replaced when a message is sent, or that only say where it was read."""
 TIME_HEADERS = frozenset(
     {

@@ -139,3 +139,11 @@ def test_broker_reason_has_a_plain_explanation(reason: str) -> None:
 
 def test_only_broker_reasons_are_explained() -> None:
     assert explain_reason("") == explain_reason("the card was refused") == ""
+
+
+def test_symfony_s_mark_of_an_earlier_failure_is_not_sent_again() -> None:
+    stamp = "X-Message-Stamp-Symfony\\Component\\Messenger\\Stamp\\"
+    bus = (f"{stamp}BusNameStamp", '[{"busName":"orders"}]')
+    headers = (bus, (f"{stamp}SentToFailureTransportStamp", '[{"originalReceiverName":"async"}]'))
+    assert failure_headers.strip(headers, "rabbitmq") == (bus,)
+    assert failure_headers.list_lost_headers(headers, "rabbitmq") == []
