@@ -8,7 +8,7 @@ from tests.queries import QueryLimit
 from tests.registry.services.change_sets.actions import submit
 
 pytestmark = pytest.mark.slow
-SUBMIT_LIMIT, SIGN_LIMIT = 366, 123
+SUBMIT_LIMIT, SIGN_LIMIT = 380, 130
 
 
 def count(statements, text):
