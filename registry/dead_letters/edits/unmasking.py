@@ -1,5 +1,6 @@
 """Replaces the masks in an edited body by the hidden values, each in its original place. Other masks are refused."""
 
+from collections.abc import Iterator
 from typing import Any
 
 from registry.dead_letters.content import hidden_values, masking
@@ -106,14 +107,17 @@ class Unmasker:
         """Match list items by their displayed content. Match them by position only if no item was added, removed or
         moved.
         """
-        masked_texts = [_dump(self.mask.apply(element, (*steps, index))) for index, element in enumerate(old)]
+        masked_items = [self.mask.apply(element, (*steps, index)) for index, element in enumerate(old)]
+        masked_texts = list(map(_dump, masked_items))
         indexes: dict[str, list[int]] = {}
         for index, text in enumerate(masked_texts):
             indexes.setdefault(text, []).append(index)
         keys = [_dump(element) for element in new]
-        keeps_order = len(new) == len(old) and all(
-            key == masked_texts[index] or key not in indexes for index, key in enumerate(keys)
-        )
+        keeps_order = False
+        if len(new) == len(old):
+            changed = [index for index, key in enumerate(keys) if key != masked_texts[index]]
+            has_moved_item = any(keys[index] in indexes for index in changed)
+            keeps_order = not has_moved_item and not _has_moved_value(new, masked_items, changed)
         return [
             self._unmask_item(element, old, index if keeps_order else None, indexes.get(key, []), (*steps, index))
             for index, (element, key) in enumerate(zip(new, keys, strict=True))
@@ -132,6 +136,22 @@ class Unmasker:
         if len(self.lost_paths) < MAX_LOST:
             self.lost_paths.append(masking.format_path(steps))
         return HIDDEN
+
+
+def _has_moved_value(new: list[Any], old: list[Any], changed: list[int]) -> bool:
+    """Whether a changed item now has a value of another changed item, as when two are swapped and then renumbered."""
+    old_values = {index: set(_iter_values(old[index])) for index in changed}
+    all_old_values = set().union(*old_values.values())
+    return any((set(_iter_values(new[index])) - old_values[index]) & all_old_values for index in changed)
+
+
+def _iter_values(value: Any, steps: Steps = ()) -> Iterator[tuple[Steps, str]]:
+    value = masking.parse_embedded(value) or value
+    if isinstance(value, dict | list):
+        for step, member in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from _iter_values(member, (*steps, step))
+    else:
+        yield steps, _dump(value)
 
 
 def _dump(value: Any) -> str:

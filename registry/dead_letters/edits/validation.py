@@ -41,6 +41,7 @@ LOCKED = frozenset(
 )
 LOCKED_PREFIXES = ("x-b3-", "x-stream-", "redis:name:")
 ENVELOPE = ("id", "source", "type", "specversion")
+UNCLEAR_DOTS = "has dots, but it is unclear which hidden value they stand for"
 ALTERED_DOTS = (
     "has the dots of a hidden value, but they were changed or moved",
     "Leave the dots as they were, or write the whole value.",
@@ -135,8 +136,8 @@ def _clean_json(validator: Validator, before: bytes, old: Any, text: str, mask: 
 def _unmask(validator: Validator, new: Any, old: Any, mask: Mask) -> Any:
     unmasker = Unmasker(new, old, mask)
     for path in unmasker.lost_paths:
-        fix = "Enter the value, or leave the list unchanged."
-        validator.add_error(path, "refers to a value that doesn't exist", fix)
+        fix = "Write the value itself. In a list, move or remove items in one edit, and change them in the next."
+        validator.add_error(path, UNCLEAR_DOTS, fix)
     for path in unmasker.altered_paths:
         validator.add_error(path, *ALTERED_DOTS)
     return unmasker.value
@@ -204,7 +205,7 @@ def _clean_header(
             value, old_text, is_hidden=mask.hides_header(name) or mask.credentials.hides_header(name, old_value)
         )
     ):
-        validator.add_error(f"headers.{name}", "refers to a value that doesn't exist", "Write the value.")
+        validator.add_error(f"headers.{name}", UNCLEAR_DOTS, "Write the value itself.")
     elif reason := _explain_read_only_header(name, old_value):
         validator.add_error(f"headers.{name}", reason, "Leave it unchanged, or remove it.")
     return name, _convert_like(

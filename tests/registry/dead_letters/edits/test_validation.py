@@ -1,6 +1,8 @@
 """Unchanged parts of a message keep their exact bytes, and edited parts are validated."""
 
 import json
+from contextlib import suppress
+from itertools import permutations
 from typing import Any
 
 import pytest
@@ -126,6 +128,32 @@ def test_mask_without_an_original_value_is_refused(before: Any, typed: Any, lost
     assert [problem.path for problem in raised.value.problems] == lost
 
 
+def list_stops(order, *, is_renumbered, depot, has_text):
+    """A person's edit, done on the real values. The judge of what the dots have to stand for."""
+    stops = []
+    for position, index in enumerate(order):
+        parcel = {"id": f"P{index}"}
+        number = position if is_renumbered else index
+        stop = {"seq": number, "parcel": json.dumps(parcel) if has_text else parcel, "depot": depot}
+        stops.append(stop | {"card": f"owner of parcel {index}"})
+    return stops
+
+
+@pytest.mark.parametrize("has_text", [False, True], ids=["fields", "JSON in a text"])
+@pytest.mark.parametrize("depot", ["north", "south"])
+@pytest.mark.parametrize("is_renumbered", [False, True])
+def test_a_hidden_value_never_goes_to_another_item(is_renumbered, depot, has_text):
+    before = json.dumps(list_stops(range(3), is_renumbered=False, depot="north", has_text=has_text)).encode()
+    accepted = []
+    for order in (*permutations(range(3)), *permutations(range(3), 2)):
+        intended = list_stops(order, is_renumbered=is_renumbered, depot=depot, has_text=has_text)
+        with suppress(Invalid):
+            after = validate_body(before, json.dumps([stop | {"card": HIDDEN} for stop in intended]), "card")
+            assert json.loads(after) == intended
+            accepted.append(order)
+    assert (0, 1, 2) in accepted
+
+
 def test_literal_mask_characters_are_preserved() -> None:
     before = json.dumps({"note": HIDDEN, "n": 1}).encode()
     assert json.loads(validate_body(before, json.dumps({"note": HIDDEN, "n": 2}), "card")) == {"note": HIDDEN, "n": 2}
@@ -150,8 +178,8 @@ def test_edited_header_keeps_its_type() -> None:
         ([("raw", b"\xff")], [("raw", "fe")], "is not text"),
         ([("raw", "a\x00")], [("raw", "a")], "is not text"),
         ([("table", {"a": 1})], [("table", '{"a": 2}')], "is a table"),
-        ([("table", {"email": "x", "n": 1})], [("table", '{"email": "•••••", "n": 2}')], "refers to a value"),
-        ([("email", "x")], [("mail", HIDDEN)], "refers to a value"),
+        ([("table", {"email": "x", "n": 1})], [("table", '{"email": "•••••", "n": 2}')], "unclear which hidden value"),
+        ([("email", "x")], [("mail", HIDDEN)], "unclear which hidden value"),
         ([], [("", "x")], "is missing"),
     ],
 )
@@ -178,7 +206,7 @@ def test_a_header_that_is_no_text_may_be_left_out() -> None:
 def test_the_dots_of_a_mask_never_reach_a_consumer(place: Any, typed: str) -> None:
     with pytest.raises(Invalid, match="has the dots of a hidden value, but they were changed or moved"):
         validate_body(json.dumps(place("4111")).encode(), json.dumps(place(typed)), "card")
-    with pytest.raises(Invalid, match="refers to a value"):
+    with pytest.raises(Invalid, match="unclear which hidden value"):
         validate_headers([("card", "4111")], [("card", typed)], "card")
 
 
