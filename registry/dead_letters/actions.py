@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import ledger, lineages, second_person
-from registry.dead_letters.content import content_search, payloads
+from registry.dead_letters.content import content_search, payloads, sampling
 from registry.dead_letters.redrives import results
 from registry.dead_letters.subjects import format_subject
 from registry.design.attached_files import compute_digest
@@ -175,6 +175,7 @@ def settle_all_uncertain(job: RedriveJob, *, arrived: bool, seen: int, reason: s
 def _settle(
     source: DeadLetterSource, active_job: RedriveJob | None, keys: list[int], *, arrived: bool, reason: str, by: Person
 ) -> None:
+    reason = sampling.redact_reason(reason, source, DeadLetter.objects.filter(pk__in=keys))
     now = timezone.now()
     if arrived:
         item_state = ItemState.SENT
@@ -240,6 +241,7 @@ def _move_letters(
     states_by_id = dict(letters.filter(state__in=from_states).select_for_update().values_list("pk", "state"))
     if not states_by_id:
         raise Conflict("None of them is in a state that allows this.", "Reload the page.")
+    reason = sampling.redact_reason(reason, source, DeadLetter.objects.filter(pk__in=states_by_id))
     now = timezone.now()
     for state in from_states:
         ledger.move_all(

@@ -12,7 +12,7 @@ from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS
 from registry.dead_letters import failure_headers
 from registry.dead_letters.actions import record_letter_event
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.content import conventions, flat_entries, masking, payloads, suggestions
+from registry.dead_letters.content import conventions, flat_entries, masking, payloads, sampling, suggestions
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -145,7 +145,7 @@ def get_stored_content(letter: DeadLetter, *, by: Person) -> MaskedPayload:
 @transaction.atomic
 def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
     """Return one hidden value in clear text. The user and the reason are logged first, without the value."""
-    reason = _validate_reveal(reason, by)
+    reason = _validate_reveal(letter, reason, by)
     payload = decode(letter)
     hidden_paths = masking.mask_payload(payload, letter.source.masked).hidden
     # Browsers normalize line breaks, so the submitted path may differ from the header's name.
@@ -171,7 +171,7 @@ def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
 @transaction.atomic
 def download(letter: DeadLetter, *, reason: str, by: Person) -> bytes:
     """Return the original body, including hidden values. The user and the reason are logged first."""
-    return _download(letter, _validate_reveal(reason, by), by=by)
+    return _download(letter, _validate_reveal(letter, reason, by), by=by)
 
 
 def _download(letter: DeadLetter, reason: str, *, by: Person) -> bytes:
@@ -192,6 +192,7 @@ def download_unmasked(letter: DeadLetter, *, by: Person) -> bytes:
     raise NotAllowed("Values of this message are hidden.", "Ask the person on call.")
 
 
-def _validate_reveal(reason: str, by: Person) -> str:
+def _validate_reveal(letter: DeadLetter, reason: str, by: Person) -> str:
     permissions.require_revealer(by)
-    return clean_remark("reason", reason, required=True)
+    reason = clean_remark("reason", reason, required=True)
+    return sampling.redact_reason(reason, letter.source, DeadLetter.objects.filter(pk=letter.pk))

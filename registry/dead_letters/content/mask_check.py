@@ -4,15 +4,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Any
 
-from registry.dead_letters.content import conventions, masking, payloads
+from registry.dead_letters.content import conventions, masking, sampling
 from registry.dead_letters.content.masking import Mask
-from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
-from registry.models import DeadLetterSource, Payload
-from registry.support.sealing import SourceCipher
+from registry.models import DeadLetterSource
 
-SAMPLE_SIZE = 50
-MAX_BYTES = 1_000_000
 Path = tuple[str, ...]
 
 
@@ -20,9 +16,9 @@ def check_latest(source: DeadLetterSource) -> list[str] | None:
     """Return the unmatched masks, or None without a message to read. Only for people who may read the messages."""
     if not source.masked:
         return []
-    samples = _decode_latest(source)
-    first = next(samples, None)
-    return list_unmatched(source.masked, chain([first], samples)) if first else None
+    latest = sampling.decode_latest(source, source.letters.all())
+    first = next(latest, None)
+    return list_unmatched(source.masked, chain([first], latest)) if first else None
 
 
 def list_unmatched(names: Sequence[str], samples: Iterable[DecodedPayload]) -> list[str]:
@@ -36,27 +32,6 @@ def list_unmatched(names: Sequence[str], samples: Iterable[DecodedPayload]) -> l
         if not unmatched:
             break
     return unmatched
-
-
-def _decode_latest(source: DeadLetterSource) -> Iterator[DecodedPayload]:
-    """Decode the latest messages lazily, up to a size limit, because a page is waiting. One is usually enough."""
-    keys, stored_size = [], 0
-    for key, size in source.letters.filter(payload__isnull=False).values_list("pk", "size")[:SAMPLE_SIZE]:
-        if stored_size <= MAX_BYTES:
-            keys.append(key)
-            stored_size += size
-    if not keys or payloads.find_decryption_problem(source):
-        return
-    cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
-    decoded_size = 0
-    # The second query only runs if the latest message lacks a mask.
-    for stored_payload in chain(Payload.objects.filter(pk=keys[0]), Payload.objects.filter(pk__in=keys[1:])):
-        if payload := payloads.try_decrypt(stored_payload, cipher):
-            sample = schemas.decode(payload)
-            decoded_size += len(sample.body)
-            yield sample
-        if decoded_size > MAX_BYTES:
-            return
 
 
 def _matches(mask: Mask, headers: set[str], paths: set[Path]) -> bool:

@@ -12,6 +12,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import destinations, ledger
+from registry.dead_letters.content import sampling
 from registry.dead_letters.redrives import holds, results, stored_selectors, targets
 from registry.dead_letters.redrives.holds import Hold
 from registry.dead_letters.redrives.plan import MAX_RATE, Plan, make_plan
@@ -159,6 +160,10 @@ def create_from_plan(
         validator.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
     _check_rate(validator, plan.max_rate, plan.requested_rate)
     validator.raise_if_invalid()
+    if source.masked:
+        letters = plan.selector.select(source).of_state(DeadLetter.State.OPEN)
+        reason = sampling.redact_reason(reason, source, letters)
+        override_reason = sampling.redact_reason(override_reason, source, letters)
     with transaction.atomic():
         locks.lock_owner(source)
         if existing_job := RedriveJob.objects.filter(idempotency_key=key).first():
@@ -189,6 +194,12 @@ def create_from_plan(
             requested_at=timezone.now(),
         )
         return start(job, by=by) if starts else job
+
+
+def clean_comment(job: RedriveJob, field: str, text: str, *, required: bool = False) -> str:
+    """Validate a reason or a note about a redrive, and hide the masked values of its messages."""
+    letters = DeadLetter.objects.filter(pk__in=job.items.order_by("position").values("letter")[: sampling.SAMPLE_SIZE])
+    return sampling.redact_reason(clean_remark(field, text, required=required), job.source, letters)
 
 
 def select_approvers(job: RedriveJob) -> QuerySet[Person]:
@@ -228,7 +239,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
 @transaction.atomic
 def approve(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Approve the redrive as the second user."""
-    note = clean_remark("note", note)
+    note = clean_comment(job, "note", note)
     locked_job = lock_job(job)
     permissions.require_redrive_approver(by, locked_job)
     _require_state(locked_job, State.AWAITING_APPROVAL)
@@ -245,7 +256,7 @@ def pause(job: RedriveJob, *, reason: str = "", by: Person) -> RedriveJob:
     always safe.
     """
     locked_job = _lock_for_control(job, by)
-    reason = clean_remark("why", reason) or f"By {by.name}, without a reason."
+    reason = clean_comment(job, "why", reason) or f"By {by.name}, without a reason."
     _require_state(locked_job, *MOVING)
     halt(locked_job, reason, by=by)
     return locked_job
@@ -254,7 +265,7 @@ def pause(job: RedriveJob, *, reason: str = "", by: Person) -> RedriveJob:
 @transaction.atomic
 def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Continue a paused redrive. Failures before this point no longer count towards the stop limit."""
-    note = clean_remark("note", note)
+    note = clean_comment(job, "note", note)
     locked_job = _lock_for_control(job, by)
     _require_state(locked_job, State.PAUSED)
     if refusal := find_refusal(load_routes(locked_job)):
@@ -316,7 +327,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     """
     locked_job = lock_job(job)
     permissions.require_redrive_canceller(by, locked_job)
-    reason = clean_remark("why", reason, required=True)
+    reason = clean_comment(job, "why", reason, required=True)
     if locked_job.state in ENDED:
         raise Conflict(f"It is {locked_job.get_state_display().lower()} already.", "There is nothing to cancel.")
     now = timezone.now()

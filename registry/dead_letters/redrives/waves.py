@@ -15,7 +15,7 @@ from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_TAKEN, QUIET_SECONDS
-from registry.services.validation import clean_remark, truncate
+from registry.services.validation import truncate
 from registry.support.errors import Conflict
 
 BATCH = 50
@@ -205,7 +205,7 @@ def is_wait_skippable(job: RedriveJob) -> bool:
 def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
     """Continue without waiting for the messages sent so far. They don't count as taken any sooner."""
     permissions.require_redrive_controller(by)
-    reason = clean_remark("why", reason, required=True)
+    reason = jobs.clean_comment(job, "why", reason, required=True)
     locked_job = jobs.lock_job(job)
     if not is_wait_skippable(locked_job):
         raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")
