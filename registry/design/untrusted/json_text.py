@@ -21,12 +21,13 @@ _STEPS = {"[": 1, "{": 1, "]": -1, "}": -1}
 _LONE_ESCAPES = re.compile(
     r"\\(?:\\|u0000|u[dD][89abAB][0-9a-fA-F]{2}(?:\\u[dD][c-fC-F][0-9a-fA-F]{2})?|u[dD][c-fC-F][0-9a-fA-F]{2})"
 )
-_COMMA_AND_END = re.compile(r",\s*[\]}]")
 _FIXES = {
     "Expecting value": "Write a value: text in double quotes, a number, true, false, null, a list or an object.",
     "Expecting ',' delimiter": "Put a comma between items, or close the bracket.",
     "Expecting ':' delimiter": "Put a colon between a name and its value.",
     "Expecting property name enclosed in double quotes": "Write the name in double quotes.",
+    "Illegal trailing comma before end of object": "Remove the comma.",
+    "Illegal trailing comma before end of array": "Remove the comma.",
     "Extra data": "Remove what follows the end.",
     "Unterminated string starting at": "Close the text with a double quote.",
 }
@@ -43,8 +44,6 @@ def read_json(text: str, max_depth: int, max_digits: int) -> Any:
     except _RepeatedName:
         _refuse_repeated(text)
     except json.JSONDecodeError as error:
-        if (comma := _find_trailing_comma(text, error.pos)) is not None:
-            refuse("a comma before the closing bracket", "Remove the comma.", text, comma)
         fix = _FIXES.get(error.msg, "Fix the JSON there.")
         refuse_at(error.msg[:1].lower() + error.msg[1:], fix, error.lineno, error.colno)
 
@@ -91,14 +90,6 @@ def _check_escapes(text: str, token: re.Match[str]) -> None:
         if len(escape[0]) == 6:
             position = token.start() + escape.start()
             refuse(f"{escape[0]} is not a character that can be shown", "Remove it.", text, position)
-
-
-def _find_trailing_comma(text: str, position: int) -> int | None:
-    """Return the position of a comma before a closing bracket. Python reports one or the other, by version."""
-    before = text[:position].rstrip()
-    if text[position : position + 1] in ("}", "]") and before.endswith(","):
-        return len(before) - 1
-    return position if _COMMA_AND_END.match(text, position) else None
 
 
 def _build_object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:

@@ -28,8 +28,8 @@ def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: P
     source = letters.create_source(approved, broker, by=ops)
     decided.archive(source, [letters.create_letter(source).pk], reason="Until Monday", by=oncall)
     page = sign_in(ops).get(reverse("audit-log"), {"kind": "letter."})
-    assert '<span title="letter.archived">Dead letters archived</span>' in page.text
-    assert '<option value="letter.archived">Dead letters archived</option>' in page.content.decode()
+    assert '<span title="letter.archived">Dead letters set aside</span>' in page.text
+    assert '<option value="letter.archived">Dead letters set aside</option>' in page.content.decode()
 
 
 def test_webhook_can_subscribe_to_dead_letter_events(ada: Person) -> None:

@@ -108,10 +108,10 @@ def test_a_float_keeps_its_seventeen_digits(kind: Format) -> None:
         (b'["a\n\xff"]', "line 2, column 1: is not UTF-8 text", "Save the file as UTF-8."),
         (
             '{"a": 1,\n}',
-            "line 1, column 8: a comma before the closing bracket",
+            "line 1, column 8: illegal trailing comma before end of object",
             "Remove the comma.",
         ),
-        ("[1, 2 , ]", "line 1, column 7: a comma before the closing bracket", "Remove the comma."),
+        ("[1, 2 , ]", "line 1, column 7: illegal trailing comma before end of array", "Remove the comma."),
         (
             "{a: 1}",
             "line 1, column 2: expecting property name enclosed in double quotes",

@@ -1280,7 +1280,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "json-unreadable",
                 "events[payment.CAPTURED].example",
-                "Is not JSON: line 1, column 11: a comma before the closing bracket.",
+                "Is not JSON: line 1, column 11: illegal trailing comma before end of object.",
                 "Remove the comma.",
             )
         ],
