@@ -65,6 +65,11 @@ def format_applied_statuses(retry: Node) -> str:
     return join_words(name_statuses(contract, statuses)) or ("no status" if retry.stored.retry_on_statuses else "")
 
 
+def retries_nothing(retry: Node) -> bool:
+    contract = retry.contract and retry.contract.stored
+    return bool(contract and contract.traits.is_call and find_retried(contract, retry.stored).is_empty)
+
+
 def format_waits(retry: Node) -> str:
     return _format_unbroken(retry["delays_ms"].spec, retry.stored.waits_ms())
 

@@ -135,3 +135,16 @@ def test_a_timeout_stands_once_and_only_retries_get_bars(max_retries):
     assert f"{read_text(retries)} {read_text(timeouts)}".count("9 s") == 1
     # POST and PATCH are sent once.
     assert len(retries.select("svg")) == (1 if max_retries else 0)
+
+
+@pytest.mark.parametrize(("statuses", "is_said"), [([], True), ([503], False)])
+def test_paper_says_that_retries_have_no_kind_of_failure(db, statuses, is_said):
+    contract = {
+        "name": "api",
+        "protocol": "rest",
+        "policy": {"retry": {"max_retries": 2, "retry_on_statuses": statuses}},
+    }
+    record = documents.parse({"contracts": [contract]})
+    printed = draw(record, "contracts.0.policy.retry", ScreenView(record).names, is_on_paper=True)
+    printed.select_one(".policy-picture").decompose()
+    assert ("No kind of failure is named" in printed.text) == is_said

@@ -292,7 +292,8 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
     contracts[0]["policy"]["retry"]["max_retries"] = 1
     save_section(revisions.start_draft(approved, by=ann), "contracts", contracts, by=ann)
     effect = (
-        "One call from shop can become 6 calls to Payment Service (9 before): shop → Order Service → Payment Service."
+        "One call from shop can become 6 calls to Payment Service (9 before), by the stated retries: "
+        "shop → Order Service → Payment Service."
     )
     browser = sign_in(ann)
     submit_page = browser.get(SUBMIT)

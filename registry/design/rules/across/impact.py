@@ -58,12 +58,24 @@ def _list_changed_calls(before: Iterable[Call], after: Iterable[Call]) -> list[t
     """The calls that are no more what they were, each as it was and as it is now."""
     old = {call.path: call for call in before if call.is_call}
     new = {call.path: call for call in after if call.is_call}
-    pairs = [(old.get(path), new.get(path)) for path in {**new, **old}]
+    lost = [call for path, call in old.items() if path not in new]
+    pairs: list[tuple[Call | None, Call | None]] = []
+    for path, call in new.items():
+        pairs.append((old.get(path) or _take_renamed(lost, call), call))
+    pairs += [(call, None) for call in lost]
     return [
         (old_call, new_call)
         for old_call, new_call in pairs
         if old_call is None or new_call is None or _get_comparison_key(old_call) != _get_comparison_key(new_call)
     ]
+
+
+def _take_renamed(lost: list[Call], new: Call) -> Call | None:
+    """Others don't notice a contract's name, so a lost call between the same systems stands for the new one."""
+    for position, call in enumerate(lost):
+        if (call.consumer, call.provider) == (new.consumer, new.provider):
+            return lost.pop(position)
+    return None
 
 
 def _get_comparison_key(call: Call) -> tuple[object, ...]:
@@ -95,12 +107,14 @@ def _assess_chains(
     if old_count == new_count and len(routes) == 1:
         return
     previous = f"{old_count:,}" if old_count > 1 else "one"
+    if old is None:
+        previous = "no such call"
     last, first = chain.calls[-1].provider, chain.calls[0].consumer
     if before and (before.calls[0].consumer, before.calls[-1].provider) != (first, last):
         previous += f" from {before.calls[0].consumer} to {before.calls[-1].provider}"
     yield Impact(
         f"One call from {first} can become {qualifier}{format_count(new_count, 'call')} to {last}{suffix} "
-        f"({previous} before): {format_route(chain.calls)}.",
+        f"({previous} before), by the stated retries: {format_route(chain.calls)}.",
         _judge(old_count, new_count),
         _list_related_places(chain.calls, (old, new)),
     )

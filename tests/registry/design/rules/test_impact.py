@@ -45,7 +45,8 @@ def test_more_retries_multiply_with_upstream_retries() -> None:
     )
     assert impacts == [
         Impact(
-            "One call from shop can become 6 calls to payments (4 before): shop → orders → payments.",
+            "One call from shop can become 6 calls to payments (4 before), by the stated retries: "
+            "shop → orders → payments.",
             "worse",
             (RelatedPlace("shop", "1.0", "approved", "contracts[shop-orders]"),),
         )
@@ -91,12 +92,20 @@ def test_environment_that_differs_is_reported_separately() -> None:
 def test_added_or_removed_call_changes_its_chains() -> None:
     call = build_record(build_contract("orders", "payments", retries=2))
     (added,) = list_impacts(None, call, shop=SHOP)
-    assert added.text.startswith("One call from shop can become 6 calls to payments (one before)")
+    assert added.text.startswith("One call from shop can become 6 calls to payments (no such call before)")
     (ended,) = list_impacts(call, build_record(), shop=SHOP)
     assert (ended.text.split(":")[0], ended.verdict) == (
-        "One call from shop can become 1 call to payments (6 before)",
+        "One call from shop can become 1 call to payments (6 before), by the stated retries",
         "better",
     )
+
+
+def test_a_renamed_contract_is_the_same_call() -> None:
+    contract = build_contract("orders", "payments", retries=2, total=9_000)
+    assert list_impacts(build_record(contract), build_record(contract | {"name": "card-check"}), shop=SHOP) == []
+    slower = build_contract("orders", "payments", retries=3) | {"name": "card-check"}
+    [impact] = list_impacts(build_record(contract), build_record(slower), shop=SHOP)
+    assert "8 calls to payments (6 before)" in impact.text
 
 
 def test_topic_and_event_changes_name_the_other_integrations() -> None:
