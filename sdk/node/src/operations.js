@@ -6,6 +6,7 @@ const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 /** Parsing a URL costs more than matching its path. @type {Map<string, string>} */
 const BASE_PATHS = new Map();
 const MAX_BASE_PATHS = 1_000;
+const IGNORED_IN_PATH = /;[^/]*|\/(?=\/)/g;
 const CUSTOM_METHOD = /:[^/:]+\/?$/;
 
 /**
@@ -142,6 +143,8 @@ function listCandidates(contract, method, path, basePath) {
   const operations = contract.operations?.filter((operation) => (operation.method ?? method) === method) ?? [];
   const first = operations.find((operation) => operation.pattern.test(relativePath));
   const candidates = operations.filter((operation) => first && isSameRoute(operation, first));
+  if (!first)
+    candidates.push(...operations.filter((other) => isNeverRepeated(other) && resembles(other, relativePath)));
   // /orders/7:refund matches /orders/{id}, but may be an operation that isn't listed.
   const resourcePath = relativePath.replace(CUSTOM_METHOD, "");
   if (!SAFE_METHODS.includes(method) && resourcePath !== relativePath && first?.pattern.test(resourcePath)) {
@@ -151,6 +154,14 @@ function listCandidates(contract, method, path, basePath) {
     candidates.push(...operations.filter((operation) => isNeverRepeated(operation) && namesBasePath(operation, path)));
   }
   return candidates;
+}
+
+/**
+ * Many servers ignore letter case, doubled slashes, and parameters such as ;jsessionid=1.
+ * @param {Operation} operation @param {string} path
+ */
+function resembles(operation, path) {
+  return new RegExp(operation.pattern.source, "i").test(path.replace(IGNORED_IN_PATH, ""));
 }
 
 /** @param {Operation} operation @param {Operation} other */

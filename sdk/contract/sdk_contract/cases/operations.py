@@ -65,6 +65,16 @@ def an_operation_that_is_not_idempotent_is_never_repeated(bench: Bench) -> None:
 
 
 @case("calls", "operations")
+def a_path_that_a_server_may_take_for_a_write_without_retries_is_not_repeated(bench: Bench) -> None:
+    operations = [_build_operation("PUT", "/bookings/{id}/payment", idempotent=False)]
+    paths = ["/bookings/7//payment", "/Bookings/7/Payment", "/bookings/7/payment;jsessionid=1", "/Bookings/7"]
+    bench.obey(endpoint=f"{bench.provider.url}/v1", operations=operations)
+    urls = [*paths, *(f"{bench.provider.url}/gateway{path}" for path in paths)]
+    attempts = [_count_attempts(bench, "PUT", url) for url in urls]
+    assert attempts == [1, 1, 1, 3] * 2, attempts
+
+
+@case("calls", "operations")
 def operations_with_one_route_get_the_policy_that_repeats_least(bench: Bench) -> None:
     operations = [
         _build_operation("POST", "/rpc", idempotent=True),

@@ -1,10 +1,11 @@
 """Finds the operation of an HTTP call, whatever base URL its client has."""
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from urllib.parse import SplitResult, urlsplit
 
-from .settings import SAFE_METHODS, Contract, Operation
+from .settings import SAFE_METHODS, Contract, Operation, simplify_path
 
 
 def select_operation(contract: Contract, base_url: str, method: str, url: object) -> Contract:
@@ -36,11 +37,12 @@ def select_operation(contract: Contract, base_url: str, method: str, url: object
 
 def _match_endings(contract: Contract, method: str, path: str) -> dict[str, Contract]:
     """Return the settings for each ending that an operation with a policy matches."""
-    similar = [operation for operation in contract.operations if operation.pattern.search(path)]
-    if not similar:
+    plain_path = simplify_path(path)
+    patterns = [operation.pattern for operation in contract.operations]
+    if not any(pattern.search(path) or re.search(pattern.pattern, plain_path, re.IGNORECASE) for pattern in patterns):
         return {}
-    endings = [ending for ending in _list_endings(path) if _list_matching(similar, method, ending)]
-    return {ending: contract.for_call(method, ending) for ending in endings}
+    by_ending = {ending: contract.for_call(method, ending) for ending in _list_endings(path)}
+    return {ending: match for ending, match in by_ending.items() if match.operation}
 
 
 def _guess_settings(

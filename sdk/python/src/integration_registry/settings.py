@@ -19,6 +19,7 @@ _URL = re.compile(r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?"
 _PERCENT = re.compile(r"\d{1,3}(?:\.\d{1,6})?")
 _HEADER = re.compile(r"[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,100}")
 _PATH = re.compile(r"/\S{0,3600}")
+_IGNORED_IN_PATH = re.compile(r";[^/]*|/(?=/)")
 _CUSTOM_METHOD = re.compile(r":[^/:]+/?$")
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 _PARAMETERS = re.compile(r"(?:\{[^{}/]*\})+")
@@ -151,6 +152,15 @@ class GraphqlOperation:
     settings: Operation
 
 
+def _resembles(operation: Operation, path: str) -> bool:
+    """Many servers ignore letter case, doubled slashes, and parameters such as ;jsessionid=1."""
+    return re.fullmatch(operation.pattern.pattern, simplify_path(path), re.IGNORECASE) is not None
+
+
+def simplify_path(path: str) -> str:
+    return _IGNORED_IN_PATH.sub("", path)
+
+
 def _is_never_repeated(operation: Operation) -> bool:
     return operation.idempotent is False or not operation.retry.max_retries
 
@@ -234,6 +244,10 @@ class Contract:
             resource_path = _CUSTOM_METHOD.sub("", relative_path)
             if method not in SAFE_METHODS and resource_path != relative_path and first.pattern.fullmatch(resource_path):
                 candidates.append(replace(first, idempotent=None, retry=self.retry))
+        else:
+            candidates = [
+                other for other in operations if _is_never_repeated(other) and _resembles(other, relative_path)
+            ]
         if relative_path != path:
             candidates += [other for other in operations if _is_never_repeated(other) and _names_base_path(other, path)]
         return candidates

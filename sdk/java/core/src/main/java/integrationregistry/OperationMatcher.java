@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 /** Finds the operation whose settings a call gets. */
 final class OperationMatcher {
   private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
+  private static final Pattern IGNORED_IN_PATH = Pattern.compile(";[^/]*|/(?=/)");
   private static final Pattern CUSTOM_METHOD = Pattern.compile(":[^/:]+/?$");
   private static final Comparator<Operation> BY_REPEATS =
       Comparator.comparingInt(OperationMatcher::rankRepeats).thenComparingInt(other -> other.retry().maxRetries());
@@ -169,6 +170,8 @@ final class OperationMatcher {
         candidates.add(
             new Operation(first.name(), first.method(), null, first.path(), contract.retry(), first.timeouts()));
       }
+    } else {
+      operations.stream().filter(other -> isNeverRepeated(other) && resembles(other, path)).forEach(candidates::add);
     }
     if (!path.equals(fullPath)) {
       operations.stream()
@@ -180,6 +183,12 @@ final class OperationMatcher {
 
   private static boolean matches(Operation operation, String path) {
     return operation.path().matcher(path).matches();
+  }
+
+  /** Many servers ignore letter case, doubled slashes, and parameters such as ;jsessionid=1. */
+  private static boolean resembles(Operation operation, String path) {
+    String plainPath = IGNORED_IN_PATH.matcher(path).replaceAll("");
+    return Pattern.compile(operation.path().pattern(), Pattern.CASE_INSENSITIVE).matcher(plainPath).matches();
   }
 
   private static boolean isSameRoute(Operation operation, Operation other) {
