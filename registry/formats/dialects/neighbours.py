@@ -3,6 +3,7 @@
 import hashlib
 from collections.abc import Iterable
 from dataclasses import replace
+from datetime import datetime
 
 from registry.design.record.findings import Severity
 
@@ -30,19 +31,22 @@ def write_file(
     only_contract: str = "",
     neighbours: Iterable[Settings] = (),
 ) -> Rendering:
-    """Return the file, whose differences include how it collides with other files."""
+    """Return the file, whose differences include a running override, and how it collides with other files."""
     if only_contract:
         contracts = {only_contract: settings["contracts"][only_contract]}
         settings = {**settings, "contracts": contracts, "only_contract": only_contract}
-    if not dialect.shares_names:
-        return dialect.write(settings)
-    if has_unique_names:
+    if dialect.shares_names and has_unique_names:
         rendering = _write_with_unique_names(dialect, settings)
-        losses = list(rendering.losses)
     else:
         rendering = dialect.write(settings)
-        losses = [*rendering.losses, _describe_collision(settings, neighbours)]
-    if dialect.beside_others:
+    losses = list(rendering.losses)
+    if override := settings.get("override"):
+        end = f"{datetime.fromisoformat(override['expires_at']):%d %B, %H:%M} UTC"
+        instead = "The file keeps the override's values after that. Fetch it again then."
+        losses.insert(0, Loss("override", f"An override until {end}", instead, Severity.WARNING))
+    if dialect.shares_names and not has_unique_names:
+        losses.append(_describe_collision(settings, neighbours))
+    if dialect.shares_names and dialect.beside_others:
         losses.append(Loss("neighbours", "Beside other configuration", dialect.beside_others, Severity.HINT))
     losses.sort(key=lambda loss: SEVERITY_ORDER.index(loss.severity))
     return replace(rendering, losses=tuple(losses))
