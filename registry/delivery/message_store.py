@@ -15,10 +15,11 @@ StoredTotals = Sequence[Sequence[Any]]
 
 # Only names from a released design get a row, so that generated names of groups can't create any number of rows.
 _ADD_TO_HOUR = """
-    INSERT INTO registry_messagehour AS stored
-        (integration_id, environment_id, topic, consumer_group, hour, reported_at, processed, duplicates, retried, dead)
+    INSERT INTO registry_messagehour AS stored (integration_id, environment_id, topic, consumer_group, hour,
+        reported_at, processed, duplicates, retried, dead, dead_at)
     SELECT integration, environment, topic, CASE WHEN design.has_group THEN consumer_group ELSE '' END,
-        %(hour)s, %(now)s, sum(processed), sum(duplicates), sum(retried), sum(dead)
+        %(hour)s, %(now)s, sum(processed), sum(duplicates), sum(retried), sum(dead),
+        CASE WHEN sum(dead) > 0 THEN %(now)s END
     FROM jsonb_to_recordset(%(rows)s::jsonb) AS grown (integration bigint, environment bigint, topic text,
         consumer_group text, processed bigint, duplicates bigint, retried bigint, dead bigint)
     JOIN LATERAL (
@@ -30,7 +31,8 @@ _ADD_TO_HOUR = """
     ON CONFLICT (integration_id, environment_id, topic, consumer_group, hour) DO UPDATE SET
         processed = stored.processed + EXCLUDED.processed, duplicates = stored.duplicates + EXCLUDED.duplicates,
         retried = stored.retried + EXCLUDED.retried, dead = stored.dead + EXCLUDED.dead,
-        reported_at = greatest(stored.reported_at, EXCLUDED.reported_at)
+        reported_at = greatest(stored.reported_at, EXCLUDED.reported_at),
+        dead_at = greatest(stored.dead_at, EXCLUDED.dead_at)
 """
 
 

@@ -62,6 +62,15 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
     return reading
 
 
+def read_last_calls(minutes: Sequence[Minute]) -> Reading | None:
+    """Read the newest minutes that have enough calls to be judged, however old they are."""
+    last: list[Minute] = []
+    for minute in minutes:
+        if minute.attempted and sum(own.attempted for own in last) < MIN_FAILURES:
+            last.append(minute)
+    return read_minutes(last, last[-1].starts_s, last[0].starts_s + 60) if last else None
+
+
 def _find_cause(minutes: Sequence[Minute]) -> str:
     if _do_latest_lack_credentials(minutes):
         return "credentials"

@@ -45,8 +45,16 @@ class Place:
         """Only the minutes in which no report can have calls of the version before."""
         return self.list_failure_counts(now, since + timedelta(seconds=REPORT_EVERY_SECONDS) + MINUTE)
 
-    def list_trouble(self, now, since=LONG_AGO):
-        windows = (self.list_failure_counts(now, since), self.list_own_failure_counts(now, since))
+    def list_trouble(self, now, live_since=None):
+        is_own, since = live_since is not None, live_since or LONG_AGO
+        windows: tuple[list[int], ...] = (
+            self.list_failure_counts(now, since),
+            self.list_own_failure_counts(now, since),
+        )
+        if is_own and not windows[0]:
+            first_minute = max(now - 120 * MINUTE, since).replace(second=0)
+            last_minute = max((at for at, _ in self.calls), default=LONG_AGO).replace(second=0)
+            windows += ([failures for at, failures in self.calls if at >= max(first_minute, last_minute)],)
         previous_hour = now.replace(minute=0, second=0) - 60 * MINUTE
         is_bad = {
             "observed_errors": any(sum(counts) > 5 * len(counts) for counts in windows),

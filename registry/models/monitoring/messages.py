@@ -35,6 +35,8 @@ class MessageHour(models.Model):
     duplicates = models.PositiveBigIntegerField()
     retried = models.PositiveBigIntegerField()
     dead = models.PositiveBigIntegerField()
+    dead_at = models.DateTimeField(null=True)
+    """When the last dead letter was reported."""
 
     class Meta:
         constraints = (

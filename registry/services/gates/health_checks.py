@@ -10,6 +10,7 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record.derived_values import list_other_queues
 from registry.models import Alert, DeadLetterGroup, Environment, GroupHour, Integration, Revision, SyntheticCheck
 from registry.models.live.instances import REPORT_EVERY_SECONDS
+from registry.models.monitoring import minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.health_points import round_down
@@ -25,8 +26,13 @@ from registry.services.monitoring.promises.testing import judge_check, name_chec
 from registry.services.monitoring.queue_states import QueueState
 from registry.services.server_readings import explain_unread, load_servers
 from registry.telemetry.current import SDK, Reading
+from registry.telemetry.reported import read_last_calls
 
+SECOND = timedelta(seconds=1)
 HOUR = timedelta(hours=1)
+REMEMBERED = 2 * HOUR
+"""How long the last calls of a version speak against it."""
+CALL_AGAIN = "Those were its last calls. Fix their cause, and make calls that work."
 EARLY = "The calls that were counted in {} may be from before this version went live. Ask again in two minutes."
 
 
@@ -58,8 +64,14 @@ def check_health(
     if live_since and is_possible(errors) and _may_include_predecessor(situation.readings, live_since):
         errors = _check_calls(_load_own_readings(integration, environment, live_since), revision, environment)
         errors = errors or [Check("observed_errors", "not_checked", EARLY.format(environment.name))]
+    if live_since and is_possible(errors):
+        last_readings = _load_last_readings(integration, environment, live_since, situation.readings)
+        last_errors = _check_calls(last_readings, revision, environment)
+        errors = errors if is_possible(last_errors) else [replace(last_errors[0], fix=CALL_AGAIN)]
     synthetic = _check_synthetic_checks(running, environment, requires_results=requires_results)
     dead_letters = _check_dead_letters([queue for queue in situation.queues if queue.is_read], current, live_since)
+    if is_possible([dead_letters]):
+        dead_letters = _check_reported_dead_letters(integration, environment, live_since) or dead_letters
     checks = [
         _check_circuit_breakers(situation.readings, current),
         *errors,
@@ -85,6 +97,19 @@ def _load_own_readings(integration: Integration, environment: Environment, live_
     first_minute = round_down(live_since + timedelta(seconds=REPORT_EVERY_SECONDS), 60) + timedelta(minutes=1)
     readings = Situation(load_row(integration, environment, since=first_minute)).readings
     return [reading for reading in readings if reading.doubt or (reading.calls and reading.starts_at >= live_since)]
+
+
+def _load_last_readings(
+    integration: Integration, environment: Environment, live_since: datetime, current: list[Reading]
+) -> list[Reading]:
+    """Return the last calls of the contracts that have none now, as after a test run. Silence repairs nothing."""
+    first_minute = round_down(max(live_since, timezone.now() - REMEMBERED), 60)
+    called = {reading.contract for reading in current if reading.calls}
+    readings = []
+    for contract, own in minutes.load(integration.pk, environment.pk, after=first_minute - SECOND).items():
+        if contract not in called and (reading := read_last_calls(own)):
+            readings.append(replace(reading, contract=contract))
+    return readings
 
 
 def _has_run_since(running: list[SyntheticCheck], live_since: datetime | None) -> bool:
@@ -197,6 +222,20 @@ def _check_dead_letters(queues: list[QueueState], current: EnvironmentState, liv
     if served and (unread := list_other_queues(served.record, [queue.place for queue in queues])):
         text += f" That leaves out {join_words(unread)}, which no source reads."
     return Check("dead_letters", "passed", text)
+
+
+def _check_reported_dead_letters(
+    integration: Integration, environment: Environment, live_since: datetime | None
+) -> Check | None:
+    """The SDKs count their dead letters, whether or not a source reads the queue."""
+    hours = MessageHour.objects.filter(integration=integration, environment=environment)
+    last_hour = hours.filter(dead_at__gte=_find_message_window_start(live_since)).order_by("dead_at").last()
+    if last_hour is None:
+        return None
+    text = (
+        f"Consumers of {last_hour.topic} in {environment.name} reported dead letters at {last_hour.dead_at:%H:%M} UTC."
+    )
+    return Check("dead_letters", "failed", text, "Fix the cause first.")
 
 
 def _find_message_window_start(live_since: datetime | None) -> datetime:

@@ -72,7 +72,7 @@ def _judge_health(plan: Plan, revision: Revision, *, requires_results: bool) -> 
     places = _check_where_live(plan, revision, requires_results=requires_results)
     if not any(place.has_evidence for place in places):
         text = (
-            f"No calls, messages or synthetic checks show how {revision.version} works, "
+            f"No recent calls, messages or synthetic checks show how {revision.version} works, "
             f"so what is live in {plan.environment.name} is judged instead."
         )
         fallback = check_health(integration, target, revision, requires_results=requires_results)

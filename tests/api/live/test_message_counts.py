@@ -106,6 +106,15 @@ def test_an_old_unknown_process_counts_from_its_first_report(send):
     assert MessageHour.objects.get().processed == 2
 
 
+def test_an_hour_keeps_the_time_of_its_last_dead_letter(send):
+    send({**NAMES, "processed": 1})
+    assert MessageHour.objects.get().dead_at is None
+    send({**NAMES, "processed": 1, "dead": 1})
+    dead_at = MessageHour.objects.latest("hour").reported_at
+    send({**NAMES, "processed": 2, "dead": 1})
+    assert MessageHour.objects.get(dead=1).dead_at == dead_at
+
+
 def test_names_outside_the_record_get_no_rows_of_their_own(send):
     pairs = [(TOPIC, "a"), (TOPIC, "b"), (TOPIC, "b"), ("other", GROUP), (TOPIC, "x" * 301)]
     answer = send(*({"topic": topic, "group": group, "dead": 1} for topic, group in pairs))

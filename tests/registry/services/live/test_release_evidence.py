@@ -71,3 +71,27 @@ def test_calls_that_are_all_refused_or_not_found_stop_the_promotion(period, appr
     [failure] = [check for check in check_promotion(period).checks if check.state == "failed"]
 
     assert failure.name == "observed_errors" and f"80 of 80 calls {words} in Staging" in failure.text
+
+
+@pytest.mark.parametrize(
+    ("failures_by_minute", "state"),
+    [({0: 15}, "failed"), ({0: 15, 2: 0}, None), ({2: 0, 9: 15}, "failed"), ({-3: 15}, None)],
+    ids=["failed", "repaired", "broke later", "the version before"],
+)
+def test_the_last_calls_still_count_after_a_silence(period, approved, monkeypatch, failures_by_minute, state):
+    place = {"integration": approved, "environment": period.environment, "contract": "payments-api"}
+    released = period.started_at.replace(second=0, microsecond=0)
+    for offset, failures in failures_by_minute.items():
+        TrafficMinute.objects.create(**place, minute=released + timedelta(minutes=offset), calls=15, failures=failures)
+    monkeypatch.setattr(timezone, "now", lambda: released + timedelta(minutes=30))
+
+    assert get_states(check_promotion(period).checks).get("observed_errors") == state
+
+
+@pytest.mark.parametrize(("seconds_after_release", "state"), [(1, "failed"), (-1, "not_checked")])
+def test_dead_letters_that_sdks_report_count_without_a_source(period, approved, seconds_after_release, state):
+    dead_at = period.started_at + timedelta(seconds=seconds_after_release)
+    place = {"integration": approved, "environment": period.environment}
+    baker.make(MessageHour, **place, reported_at=timezone.now(), processed=3, dead=10, dead_at=dead_at)
+
+    assert get_states(check_promotion(period).checks)["dead_letters"] == state
