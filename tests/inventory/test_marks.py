@@ -6,6 +6,7 @@ from registry.inbox import announcing
 from registry.models import Event, Integration, Notice, Person, Release
 from registry.services.accounts import tokens
 from registry.services.authoring import labels, lifecycle
+from registry.support.errors import NotAllowed
 from tests import states
 from tests.api.conftest import make_token_client
 from tests.console.browsing import form, sign_in, text
@@ -131,3 +132,8 @@ def test_a_record_with_nothing_to_measure_opens_on_its_design(draft, ann, sign):
     assert browser.get(page.context["tabs"][0].url).context["tab"] == "overview"
     sign(states.submit(draft, by=ann))
     assert "Signed by" in text(browser.get(url))
+
+
+def test_only_an_architect_says_what_runs(draft, mallory):
+    with pytest.raises(NotAllowed, match="Only architects"):
+        labels.mark_running([draft.integration_id], is_running=True, by=mallory)

@@ -122,6 +122,13 @@ def test_an_imported_landscape_refuses_it_and_adds_nothing(ada):
     assert not System.objects.exists()
 
 
+def test_a_row_of_a_sheet_refuses_it_and_is_named(ann):
+    plan = plan_sheet(f"Consumer,Provider,Description\nShop,Bank,Pays {NAME}\n", ann)
+    with pytest.raises(Invalid, match=r"line 2: .*contains text that was withheld"):
+        sheet_imports.apply_import(plan, by=ann)
+    assert not System.objects.filter(slug="shop").exists()
+
+
 def test_a_followed_url_refuses_it(integration, file_host, ann):
     with refuses("url"):
         followed_sources.follow(integration, url=f"{file_host.url}/{NAME}.yaml", selection=Selection(), by=ann)

@@ -105,3 +105,11 @@ def test_an_import_without_errors_ends_in_the_draft(catalog, ann):
     page = upload_file(browser, write_graphql([1]), "a.graphql")
     response = resubmit(browser, page, **ANSWERS, purpose="Book", criticality="low", create="1")
     assert response["Location"] == "/integrations/slots/design/"
+
+
+def test_a_draft_keeps_its_operations_if_too_many_are_ticked(catalog, ann):
+    browser = sign_in(ann)
+    confirm(browser, upload_file(browser, write_openapi(range(2)), "a.json"))
+    page = upload_file(browser, write_openapi(range(230)), "a.json", IMPORT)
+    assert "Nothing was saved" in text(confirm(browser, page, list_boxes(page)))
+    assert count_imported() == 2

@@ -10,10 +10,13 @@ from django.db import connection
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
+from registry.brokers.base import ELSEWHERE
 from registry.dead_letters.content import payloads
+from registry.dead_letters.redrives import checks, jobs
 from registry.dead_letters.redrives.destination_plans import Forbidden, Overtaken, plan_destination
 from registry.dead_letters.redrives.holds import INCLUDABLE, Hold
 from registry.dead_letters.redrives.plan import make_plan
+from registry.dead_letters.redrives.round_trip import RoundTrip
 from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.second_person import explain_for_redrive
@@ -170,6 +173,30 @@ def test_plan_reports_an_open_breaker(source: DeadLetterSource, ops_on_call: Per
     plan = plan_destination(source, Selector(), by=ops_on_call)
     assert plan.waits_for_breaker == "The breaker of payments-api is open in 1 of 1 instance."
     assert plan.to_json()["breakers"]["payments-api"][0]["state"] == "forced_open"
+    assert "breaker" in [check.code for check in make_plan(source, Selector(), by=ops_on_call).warnings]
+
+
+@pytest.mark.parametrize(("headers", "is_gone"), [((), False), (((ELSEWHERE, "deleted"),), True)])
+def test_plan_says_if_nats_only_has_the_advisories(approved, catalog, ops_on_call, headers, is_gone):
+    broker = factories.create_broker(catalog.environments["production"], kind="nats", url="nats://127.0.0.1:1")
+    source = factories.create_source(approved, broker, by=ops_on_call)
+    factories.create_letter(source, headers=headers)
+    warnings = make_plan(source, Selector(), by=ops_on_call).warnings
+    assert ("content_gone" in [check.code for check in warnings]) == is_gone
+
+
+def test_a_broker_that_forbids_sending_is_the_worst_check(source, ops_on_call):
+    factories.create_letter(source)
+    part = plan_destination(source, Selector(), by=ops_on_call)
+    worst = checks.sort(list(checks.check_destination(part, RoundTrip(refusal="It may not write."))))[0]
+    assert (worst.code, worst.mark, worst.detail) == ("refused", "broken", "It may not write.")
+
+
+def test_someone_else_cannot_start_a_plan(source, ops_on_call, mallory):
+    factories.create_letter(source)
+    plan = make_plan(source, Selector(), by=ops_on_call)
+    with pytest.raises(NotAllowed):
+        jobs.create_from_plan(plan, reason="Fixed", idempotency_key="key", by=mallory)
 
 
 def test_nothing_is_planned_where_no_design_is_served(source: DeadLetterSource, ops_on_call: Person) -> None:
