@@ -190,7 +190,7 @@ def get_environment(slug: str) -> Environment:
     """Return the environment that a query or a body names."""
     environment = Environment.objects.select_related("promoted_from").filter(slug=slug.replace("\x00", "")).first()
     if environment is None:
-        raise ApiError("invalid", errors=[Problem("environment", "is none", "See /api/v1/environments.")])
+        raise ApiError("invalid", errors=[Problem("environment", "is unknown", "See /api/v1/environments.")])
     return environment
 
 

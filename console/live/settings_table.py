@@ -54,7 +54,9 @@ def build_blocks(served: Settings, designed: Settings) -> list[Block]:
     """Return the settings of a release. Values that differ from the `designed` ones are marked."""
     blocks = []
     for name, contract in (served.get("contracts") or {}).items():
-        groups, details = _fold_fine_values(_iter_policy_groups(contract, designed["contracts"].get(name, {})))
+        # An operation can be served for several paths, with the same values.
+        policy_groups = dict.fromkeys(_iter_policy_groups(contract, designed["contracts"].get(name, {})))
+        groups, details = _fold_fine_values(policy_groups)
         details += _iter_detail_groups(contract)
         url = contract.get("connection", {}).get("url") or contract.get("endpoint", "")
         blocks.append(Block(name, groups, details, url) if groups else Block(name, details, [], url))

@@ -174,6 +174,9 @@ def _get_tag(element: Element) -> str:
 def _get_outcome(element: Element) -> Outcome:
     children = {_get_tag(child) for child in element}
     status = element.get("status", "").lower()
+    # Node.js marks a test that is known to fail, and its own run passes.
+    if any(_get_tag(child) == "skipped" and child.get("type") == "todo" for child in element):
+        return "skipped"
     if children & {"failure", "error"} or status in ("fail", "failed", "error"):
         return "failed"
     if "skipped" in children or status in ("notrun", "disabled", "skipped", "pending", "untested"):

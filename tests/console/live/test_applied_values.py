@@ -31,3 +31,11 @@ def test_a_limit_says_who_counts(sharing, counted):
 
 def test_without_retries_their_details_are_folded():
     assert read_card(retry={"max_retries": 0, "jitter": "full", "retry_on_statuses": [500]}) == {"Max retries": "0"}
+
+
+def test_an_operation_that_is_served_for_two_paths_has_its_values_once():
+    operation = {"name": "delete", "method": "DELETE", "timeouts": {"read_ms": 900}}
+    operations = [operation | {"path": path} for path in ("/bookings/{id}:{verb}", "/bookings/{id}")]
+    settings = {"contracts": {"api": {"protocol": "rest", "operations": operations}}}
+    [block] = build_blocks(settings, settings)
+    assert [group.title for group in block.groups] == ["delete: timeouts"]

@@ -77,7 +77,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     elif unseen := sorted((with_settings & applied_by_code) - evidence.called_contracts):
         yield reported(State.NOT_KNOWN, f"No SDK applies those of {format_names(unseen)}")
     elif unseen := sorted(with_settings - evidence.called_contracts):
-        yield reported(State.NOT_KNOWN, f"No instance has called {format_names(unseen)}")
+        yield reported(State.NOT_KNOWN, f"No running instance has called {format_names(unseen)}")
     else:
         silent = f", {counts['silent']:,} more fell silent" if counts.get("silent") else ""
         yield reported(State.HOLDS, f"{running:,} of {instances}{silent}", name="Services use the signed settings")

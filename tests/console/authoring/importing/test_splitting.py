@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.models import Integration
+from registry.models import Integration, Revision
 from registry.services.importing.plans import MAX_PARTS
 from tests.console.browsing import sign_in, text
 
@@ -21,7 +21,7 @@ def split(person, headings):
 
 def test_each_heading_becomes_a_draft_without_the_others_text(catalog, ann):
     assert split(ann, ["Orders", "Feed 1"]).status_code == 302
-    drafts = {integration.name: str(integration.current.document) for integration in Integration.objects.all()}
+    drafts = {draft.integration.name: str(draft.document) for draft in Revision.objects.all()}
     assert {name: "By night." in document for name, document in drafts.items()} == {"Orders": True, "Feed 1": False}
 
 
