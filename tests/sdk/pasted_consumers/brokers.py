@@ -185,7 +185,13 @@ class PartitionedTopic:
 
     def read_committed_offset(self, group, partition):
         with closing(confluent_kafka.Consumer(self.settings | {"group.id": group})) as consumer:
-            [position] = consumer.committed([confluent_kafka.TopicPartition(self.topic, partition)], 30)
+            try:
+                [position] = consumer.committed([confluent_kafka.TopicPartition(self.topic, partition)], 30)
+            except confluent_kafka.KafkaException as error:
+                # A new broker only gets a coordinator when its first group asks for one.
+                if error.args[0].code() != confluent_kafka.KafkaError.NOT_COORDINATOR:
+                    raise
+                return None
         return max(0, position.offset)
 
     def count_members(self, group):

@@ -25,7 +25,7 @@ def remove_id_from(blocks):
 def mark_group_as_new(blocks):
     for name, old, new in (
         ("python-consumer", "    ])\n", "    ], is_new_group=True)\n"),
-        ("node-kafka", "\n]);\nconst pool", "\n], { isNewGroup: true });\nconst pool"),
+        ("node-kafka", "\n]);\n", "\n], { isNewGroup: true });\n"),
         ("java-kafka", "consumer.kafkaLoop(", "consumer.asNewGroup().kafkaLoop("),
         ("spring-kafka", "Bean(consumer,", "Bean(consumer.asNewGroup(),"),
     ):
