@@ -215,7 +215,8 @@ def test_files_return_and_the_urgent_change_has_none_of_them(ann, bea, sign):
 
     def load_rows() -> list[dict[str, Any]]:
         keys = dict.fromkeys(("id", "revision_id", "description_id"))
-        return [{**row, **keys} for row in (*Description.objects.values(), *ReferenceEntry.objects.values())]
+        entries = ReferenceEntry.objects.order_by("pk").values()
+        return [{**row, **keys} for row in (*Description.objects.values(), *entries)]
 
     rows = load_rows()
     change_urgently({TOTAL: 15_000}, ann, sign)
