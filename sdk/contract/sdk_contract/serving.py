@@ -6,6 +6,7 @@ import ssl
 import struct
 import threading
 import time
+import weakref
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -39,13 +40,7 @@ class Handler(BaseHTTPRequestHandler):
     def read_body(self) -> bytes:
         if "Transfer-Encoding" in self.headers:
             return self._read_chunks()
-        if self.headers.get("Transfer-Encoding") != "chunked":
-            return self.rfile.read(int(self.headers.get("Content-Length") or 0))
-        body = b""
-        while size := int(self.rfile.readline(), 16):
-            body += self.rfile.read(size + 2)[:-2]
-        self.rfile.readline()
-        return body
+        return self.rfile.read(int(self.headers.get("Content-Length") or 0))
 
     def send(self, status: int, body: bytes = b"", headers: dict[str, str] | None = None) -> None:
         self.send_response(status)
@@ -112,10 +107,18 @@ class Serving:
         return f"http://127.0.0.1:{self.port}"
 
     def start(self) -> None:
+        self.port = self.port or self._reserve_port()
         handler = type("Bound", (Handler,), {"owner": self})
         self._server = _Server(("127.0.0.1", self.port), handler)
-        self.port = self._server.server_port
         threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True).start()
+
+    def _reserve_port(self) -> int:
+        """A socket that never listens keeps the port from going to someone else while the server is stopped."""
+        reservation = socket.socket()
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("127.0.0.1", 0))
+        weakref.finalize(self, reservation.close)
+        return int(reservation.getsockname()[1])
 
     def secure(self, context: ssl.SSLContext) -> None:
         """Use TLS for new connections."""

@@ -1,6 +1,7 @@
 """The Python SDK passes the test suite for all SDKs, and an SDK that ignores its settings fails it."""
 
 import os
+import socket
 import sys
 from pathlib import Path
 
@@ -47,6 +48,16 @@ def test_sdk_that_ignores_its_settings_fails_the_suite() -> None:
     results = list(run(build_command("naive"), cases, {}, jobs=8))
     assert [outcome.case.name for outcome in results if not outcome.problem] == []
     assert len(results) == len(calls)
+
+
+def test_a_stopped_registry_keeps_its_port_and_refuses_connections(registry: Registry) -> None:
+    registry.stop()
+    with socket.socket() as other, pytest.raises(OSError, match="in use"):
+        other.bind(("127.0.0.1", registry.port))
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", registry.port))
+    registry.start()
+    socket.create_connection(("127.0.0.1", registry.port)).close()
 
 
 def test_stopped_registry_closes_keep_alive_connections(registry: Registry) -> None:
