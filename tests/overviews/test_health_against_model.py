@@ -37,7 +37,7 @@ SLUG, CONTRACT = "orders", "alpha-beta"
 API, OVERVIEW = f"/api/v1/integrations/{SLUG}", f"/integrations/{SLUG}/"
 ROWS = f'.problem-rows li a[href^="{OVERVIEW}"]'
 STEP_TIME = timedelta(minutes=7)
-"""Longer than calls are remembered, so that only the calls of the last step count."""
+"""Longer than pages remember calls, so that only the calls of the last step count."""
 TRAFFIC = {
     "working": {"calls": 200},
     "working, older SDK": {"calls": 200},
@@ -70,6 +70,8 @@ class Place:
     do_messages_wait: bool = False
     failed_messages: list[datetime] = field(default_factory=list)
     totals: Counter[str] = field(default_factory=Counter)
+    past_traffic: list[str] = field(default_factory=list)
+    """That of each step with calls."""
 
     @property
     def call_state(self):
@@ -94,6 +96,12 @@ class Place:
         """An older SDK can't tell a lost route from a working one."""
         return self.mark == "quiet" and self.call_state == "good" and self.traffic != "working, older SDK"
 
+    @property
+    def did_last_calls_fail(self):
+        """Three calls are too few, so the gate also looks at the step before them."""
+        telling = [traffic for traffic in self.past_traffic[-2:] if traffic != "2 of 3 fail"]
+        return bool(telling) and Place(self.signed_percent, telling[-1]).call_state in ("broken", "attention")
+
     def predict_gate(self, now):
         previous_hour = now.replace(minute=0, second=0) - timedelta(hours=1)
         gate = {
@@ -104,6 +112,8 @@ class Place:
             "tests": "failed" if self.does_test_fail else "passed",
             "dead_letters": "passed" if self.is_queue_read else "not_checked",
         }
+        if self.traffic == "silent" and self.did_last_calls_fail:
+            gate["observed_errors"] = "failed"
         if self.does_check_fail:
             gate["synthetic_checks"] = "failed"
         if any(at >= previous_hour for at in self.failed_messages):
@@ -154,6 +164,8 @@ class Story:
         getattr(self, step)(slug)
         for own_slug, place in self.places.items():
             place.traffic = self.random.choice(list(TRAFFIC))
+            if place.traffic != "silent":
+                place.past_traffic.append(place.traffic)
             self.report(own_slug)
             self.run_check(own_slug)
             self.read_queue(own_slug)
