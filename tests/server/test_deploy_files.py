@@ -65,7 +65,7 @@ def test_a_fresh_clone_is_told_how_to_try_it(tmp_path):
     process = run("docker-compose", f"--project-directory={tmp_path}", "config")
     command = read_script("containers.md", "Try it first").strip()
     assert process.returncode and command in process.stderr
-    assert command in (PROJECT / "docs/start/demo.md").read_text()
+    assert "containers.md#try-it-first" in (PROJECT / "docs/start/demo.md").read_text()
 
 
 def test_the_trial_listens_on_loopback_and_has_its_own_volumes():
