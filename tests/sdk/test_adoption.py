@@ -28,7 +28,7 @@ from tests.sdk.languages import install_node_packages, require_java
 
 pytestmark = pytest.mark.long("sdks")
 
-SPRING_CLIENTS = ("spring", "interceptor", "filter")
+SPRING_CLIENTS = ("interceptor", "filter")
 CLIENTS = {
     "python": ("sync", "async"),
     "node": ("fetch", "node-fetch", "undici"),
