@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from sdk_contract.cases import CASES, Bench, Case
 from sdk_contract.provider import Provider, Reply
-from sdk_contract.registry import TOKEN, Registry
+from sdk_contract.registry import INTEGRATION, TOKEN, Registry
 
 from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.java_programs import find_example
@@ -27,6 +27,19 @@ REST_CLIENT_BEAN = """
 @Bean
 RestClient payments(Registry registry, RestClient.Builder builder) {
   return new LiveInterceptor(registry.integration("orders-to-payments").http("payments-api")).wrap(builder.build());
+}
+"""
+PRINT_RELEASE = """
+import integrationregistry.Registry;
+
+void main(String[] arguments) {
+  // The first registry loads the classes, so that the result doesn't depend on this machine's load.
+  try (var first = Registry.builder(arguments[0]).token(arguments[1]).startTimeout(Duration.ofMinutes(1)).build()) {
+    first.integration(arguments[2]);
+  }
+  try (var registry = Registry.builder(arguments[0]).token(arguments[1]).build()) {
+    IO.println(registry.integration(arguments[2]).settings().release());
+  }
 }
 """
 APPLICATION = """
@@ -98,6 +111,15 @@ def test_springs_interceptor_and_filter_pass_the_cases_about_calls(java: list[st
     cases = [case for case in cases if case.about in subjects and not NOT_FOR_SPRING.search(case.name)]
     cases += select_cases(dict.fromkeys(("async", "interceptor", "filter"), "contract is gone"))
     assert list_problems([*java, "integrationregistry.Harness"], cases) == []
+
+
+def test_a_slow_start_still_gets_the_settings(java: list[str], tmp_path: Path) -> None:
+    """A small share of a processor delays the first settings as a slow registry does."""
+    (tmp_path / "Start.java").write_text(PRINT_RELEASE)
+    with Registry() as registry:
+        registry.publish(1)
+        registry.answer_after_s = 2.5
+        assert run_command([*java, "Start.java", registry.url, TOKEN, INTEGRATION], tmp_path) == "1\n"
 
 
 def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ public sealed interface Registry extends AutoCloseable permits LiveRegistry, Off
     return new RegistryBuilder(url);
   }
 
-  /** Returns an integration. The first call for a name waits for its settings, for two seconds by default. */
+  /** Returns an integration. The first call for a name waits for its settings, for five seconds by default. */
   Integration integration(String name);
 
   /** Sends a last report within two seconds, and stops following the settings. Clients keep the current ones. */

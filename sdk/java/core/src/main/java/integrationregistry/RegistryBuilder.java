@@ -21,7 +21,8 @@ public final class RegistryBuilder {
   Map<String, String> publicKeys;
   String instance;
   boolean report = true;
-  Duration startTimeout = Duration.ofSeconds(2);
+  /** A new JVM spends about a second of processor time on its first settings, and may only have part of a processor. */
+  Duration startTimeout = Duration.ofSeconds(5);
   HttpClient.Builder connections = HttpClient.newBuilder();
   CircuitBreakerRegistry circuitBreakers = CircuitBreakerRegistry.ofDefaults();
   LongSupplier clockMs = Schedule::nowMs;
