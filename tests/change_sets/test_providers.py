@@ -142,5 +142,5 @@ def test_all_that_the_demo_offers_only_lacks_the_consumers_own_values(db):
             findings = revisions.list_findings(Integration.objects.get(slug=f"{slug}-{number}").revisions.get())
             errors[f"{slug}-{number}"] = [finding.code for finding in findings if finding.severity == "error"]
     assert len(errors) > 5
-    # Each consumer of an exchange chooses its own routing key.
-    assert set().union(*errors.values()) == {"routing-unfit", "error-row-incomplete"}, str(errors)
+    # Each consumer of an exchange chooses its own routing key. An error's action may stay open in the demo.
+    assert set().union(*errors.values()) == {"routing-unfit"}, str(errors)
