@@ -81,7 +81,7 @@ def list_tasks(
     tasks += _build_revision_tasks(by, drafts)
     if waiting["to_answer"] and ("write_record" in granted or permissions.may_comment(by)):
         tasks += _build_comment_tasks(by, waiting["to_answer"])
-    tasks.sort(key=lambda task: (task.urgency, task.moment))
+    tasks.sort(key=lambda task: (task.urgency, task.moment is None, task.moment))
     return tasks
 
 

@@ -6,6 +6,7 @@ from registry.inbox import announcing
 from registry.models import Event, Integration, Notice, Person, Release
 from registry.services.accounts import tokens
 from registry.services.authoring import labels, lifecycle
+from registry.services.review import threads
 from registry.support.errors import NotAllowed
 from tests import states
 from tests.api.conftest import make_token_client
@@ -112,6 +113,14 @@ def test_a_lead_has_one_row_and_gets_no_mail(draft, ann, paul):
     assert draft.integration.name in text(browser.get("/integrations/?stage=unsigned&provided_by=~me"))
     assert draft.integration.name not in text(sign_in(ann).get("/integrations/?stage=unsigned&provided_by=~me"))
     assert not Notice.objects.filter(person=paul).exists()
+
+
+def test_the_row_without_a_time_follows_a_comment(draft, ann, paul):
+    labels.mark_running([draft.integration_id], is_running=True, by=ann)
+    thread = threads.open_thread(draft, path="", text="Why?", by=paul)
+    threads.reply(thread, text="It is cheaper.", by=ann)
+    words = text(sign_in(paul).get("/"))
+    assert words.index("It is cheaper.") < words.index("1 integration of yours runs unsigned")
 
 
 def test_an_external_person_only_counts_their_own(catalog, ann, paul):
