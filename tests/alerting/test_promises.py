@@ -13,6 +13,7 @@ from django.utils import timezone
 from sdk_contract.provider import Provider, Reply
 
 from registry.dead_letters.connecting import depths, topic_settings
+from registry.formats.monitoring.proof_rules import LOADED_RULES
 from registry.models import Integration, ObservedTopic, Person, to_version
 from registry.services import promql
 from registry.services.accounts import tokens
@@ -179,6 +180,8 @@ def test_each_broken_part_changes_exactly_its_promises(
     httpx.post(f"{monitoring.urls['prometheus']}/-/reload").raise_for_status()
     wait_for(lambda: pass_time(0) == {"alert": "fails"} and "has no rules" in list_promises(production)[0].evidence)
     assert read_pages() == "attention"
+    # Prometheus ends a removed rule's series two intervals later. Until then, they would pass for the new rules' own.
+    wait_for(lambda: not monitoring.query(LOADED_RULES))
     monitoring.sync()
     wait_for(lambda: pass_time(0) == {})
     # The pages are read no more after this, because the check's real alert fires and ends in its own time.
