@@ -32,7 +32,7 @@ from bench.pages.visitors import extract_commit
 from server.launching.ports import find_free_port
 from server.launching.processes import spawn
 
-RELEASED = "11e32c2"
+RELEASED = "3e2fa79"
 """The commit of the last release."""
 PHASE_S = 10
 NGINX = """

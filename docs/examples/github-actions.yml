@@ -1,5 +1,5 @@
 # Save as .github/workflows/integrations.yml. Set the variables REGISTRY_URL and REGISTRY_SDK, and the secret
-# REGISTRY_TOKEN. REGISTRY_SDK is what pip installs, such as ./vendor/integration_registry_sdk-0.12.0-py3-none-any.whl
+# REGISTRY_TOKEN. REGISTRY_SDK is what pip installs, such as ./vendor/integration_registry_sdk-0.13.0-py3-none-any.whl
 name: Design records
 on:
   pull_request:

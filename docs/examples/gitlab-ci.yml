@@ -1,5 +1,5 @@
 # Add to .gitlab-ci.yml. Set the variables REGISTRY_URL, REGISTRY_SDK and REGISTRY_TOKEN (masked).
-# REGISTRY_SDK is what pip installs, such as ./vendor/integration_registry_sdk-0.12.0-py3-none-any.whl
+# REGISTRY_SDK is what pip installs, such as ./vendor/integration_registry_sdk-0.13.0-py3-none-any.whl
 .records:
   image: python:3.15
   before_script:

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>integration-registry</groupId>
   <artifactId>integration-registry-parent</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
   <description>HTTP clients that follow the live settings of an integration registry.</description>
   <licenses>

@@ -19,7 +19,7 @@
     <dependency>
       <groupId>integration-registry</groupId>
       <artifactId>integration-registry-spring-boot-starter</artifactId>
-      <version>0.10.0</version>
+      <version>0.11.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

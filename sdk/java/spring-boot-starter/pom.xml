@@ -4,7 +4,7 @@
   <parent>
     <groupId>integration-registry</groupId>
     <artifactId>integration-registry-parent</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>integration-registry-spring-boot-starter</artifactId>
 

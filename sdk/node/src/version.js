@@ -1,6 +1,6 @@
 "use strict";
 
-const VERSION = "0.10.0";
+const VERSION = "0.11.0";
 const SDK = `integration-registry-sdk-node/${VERSION}`;
 
 exports.VERSION = VERSION;

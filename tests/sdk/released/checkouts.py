@@ -19,6 +19,7 @@ COMMITS = {
     "0.9.0": "b555312",
     "0.10.0": "df321b2",
     "0.11.0": "11e32c2",
+    "0.12.0": "3e2fa79",
 }
 TODAY = "today"
 PROGRAMS = Path(__file__).parent / "programs"
