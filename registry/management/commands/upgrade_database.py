@@ -3,13 +3,15 @@
 import time
 from typing import Any
 
+from django.apps import apps
 from django.conf import settings
 from django.core.management import call_command
 from django.core.management.base import CommandError
+from django.core.management.sql import emit_post_migrate_signal
 from django.db import OperationalError, connection
 
 from registry.management.base import RegistryCommand
-from registry.services.operations import migration_locks
+from registry.services.operations import migration_locks, upgrades
 
 TRIES = 30
 PAUSE_S = 1.0
@@ -33,7 +35,7 @@ class Command(RegistryCommand):
         for _ in range(TRIES):
             try:
                 with connection.execute_wrapper(locks):
-                    call_command("migrate", interactive=False, verbosity=verbosity)
+                    self._attempt(verbosity)
                 return
             except OperationalError as error:
                 if not migration_locks.is_busy(error):
@@ -42,3 +44,15 @@ class Command(RegistryCommand):
             self.stdout.write(" a table is in use; trying again.")
             time.sleep(PAUSE_S)
         raise CommandError("A long transaction, such as a backup, is using a table. Run this again when it has ended.")
+
+    def _attempt(self, verbosity: int) -> None:
+        if not upgrades.is_migrated():
+            call_command("migrate", interactive=False, verbosity=verbosity)
+            return
+        # `migrate` would build all models from their history, only to pass them to this signal. They equal today's.
+        emit_post_migrate_signal(
+            verbosity, interactive=False, db=connection.alias, apps=apps, plan=[], stdout=self.stdout
+        )
+        upgrades.finish()
+        if verbosity:
+            self.stdout.write("No migrations to apply.")

@@ -29,8 +29,9 @@ REMOVED_MIGRATIONS = {
     ("registry", "0001_squashed_0133_announced_obstacle"),
     ("registry", "0001_squashed_0149_search_seen_fields"),
     ("registry", "0001_squashed_0159_drafts_aside"),
+    ("registry", "0001_squashed_0165_descriptive_rule"),
 }
-"""Databases of 0.2.0 to 0.11.0 still list these as applied."""
+"""Databases of 0.2.0 to 0.12.0 still list these as applied."""
 
 
 def write(folder: Path) -> dict[str, Any]:

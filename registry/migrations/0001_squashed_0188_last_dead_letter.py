@@ -1,21 +1,19 @@
-"""Creates the tables of release 0.11.0 in one step, for a new database. Older ones use the migrations it replaces.
+"""Creates the tables of release 0.12.0 in one step, for a new database. Older ones use the migrations it replaces.
 
 The SQL beside this file is the output of pg_dump. A test compares both ways.
 """
 
+import pkgutil
 from importlib import import_module
 from pathlib import Path
 from typing import Any
 
 from django.db import migrations
+from django.db.migrations.loader import MigrationLoader
 
-SCHEMA = Path(__file__).with_name("0165_schema.sql")
-LAST_NUMBER = 165
-REPLACED_NAMES = sorted(
-    path.stem
-    for path in SCHEMA.parent.glob("0*.py")
-    if int(path.name[:4]) <= LAST_NUMBER and "squashed" not in path.name
-)
+SCHEMA = Path(__file__).with_name("0188_schema.sql")
+LAST_NUMBERS = {"registry": 188, "account": 9, "admin": 3, "sessions": 1, "socialaccount": 6}
+"""The libraries' migrations would run after the registry's, and most would make Django build all its models again."""
 GROUPS = {
     "architects": ("write_record",),
     "approvers": ("approve_revision",),
@@ -36,6 +34,17 @@ PERMISSIONS = {
 }
 
 
+def load_replaced_migrations() -> list[migrations.Migration]:
+    replaced_migrations = []
+    for app_label, last_number in LAST_NUMBERS.items():
+        package, _ = MigrationLoader.migrations_module(app_label)
+        for module in pkgutil.iter_modules(import_module(str(package)).__path__):
+            number = module.name[:4]
+            if number.isdigit() and int(number) <= last_number and "squashed" not in module.name:
+                replaced_migrations.append(import_module(f"{package}.{module.name}").Migration(module.name, app_label))
+    return replaced_migrations
+
+
 def create_groups(apps: Any, schema_editor: Any) -> None:
     """Django creates permissions after the last migration, too late for groups."""
     types, permissions = apps.get_model("contenttypes", "ContentType"), apps.get_model("auth", "Permission")
@@ -54,19 +63,19 @@ class CreateTables(migrations.RunSQL):
     def state_forwards(self, app_label: str, state: Any) -> None:
         # Without its model classes, Django builds them once at the end, and not after each of hundreds of operations.
         state.__dict__.pop("apps", None)
-        for name in REPLACED_NAMES:
-            for operation in import_module(f"{__package__}.{name}").Migration.operations:
-                operation.state_forwards(app_label, state)
+        for migration in load_replaced_migrations():
+            migration.mutate_state(state, preserve=False)
 
 
 class Migration(migrations.Migration):
     initial = True
-    replaces = [("registry", name) for name in REPLACED_NAMES]
+    replaces = [(migration.app_label, migration.name) for migration in load_replaced_migrations()]
     dependencies = [
         ("auth", "0012_alter_user_first_name_max_length"),
         ("contenttypes", "0002_remove_content_type_name"),
     ]
     operations = [
-        CreateTables(SCHEMA.read_text(encoding="utf-8")),
+        # First, because Python code makes Django build all models that exist by then.
         migrations.RunPython(create_groups, migrations.RunPython.noop),
+        CreateTables(SCHEMA.read_text(encoding="utf-8")),
     ]
