@@ -40,7 +40,15 @@ def main(arguments: list[str]) -> int:
         return 1
     except KeyboardInterrupt:
         return 130
+    if command != "test":  # which keeps its bytecode beside the source, where pytest expects it
+        keep_bytecode()
     return exec_in_venv([*python_arguments, *rest])
+
+
+def keep_bytecode() -> None:
+    """If the environment forbids writing bytecode, keep it inside .venv. Compiling takes two thirds of the loading."""
+    if os.environ.pop("PYTHONDONTWRITEBYTECODE", ""):
+        os.environ.setdefault("PYTHONPYCACHEPREFIX", str(VENV / "bytecode"))
 
 
 def exec_in_venv(arguments: list[str]) -> NoReturn:

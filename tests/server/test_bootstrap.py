@@ -1,5 +1,7 @@
 """The choice of the Python interpreter for the virtual environment, and how its packages are installed."""
 
+import os
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -7,6 +9,7 @@ import sysconfig
 import pytest
 
 from server import bootstrap, packages
+from server.places import PROJECT
 
 SYSTEM_PYTHON = f"python3.{sys.version_info.minor}"
 
@@ -37,6 +40,26 @@ def test_an_environment_whose_python_was_removed_is_created_again(tmp_path):
     python.symlink_to(tmp_path / "removed")
     bootstrap.create_environment(tmp_path)
     assert subprocess.run([python, "-c", "import sys"], check=False).returncode == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("is_forbidden", "folder"), [("1", ".venv"), ("", "server")], ids=["forbidden", "allowed"])
+def test_bytecode_is_kept_inside_the_environment_if_writing_it_is_forbidden(tmp_path, is_forbidden, folder):
+    shutil.copytree(PROJECT / "server", tmp_path / "server", ignore=shutil.ignore_patterns("__pycache__"))
+    shutil.copy(PROJECT / "manage.py", tmp_path)
+    (tmp_path / "server" / "supervise.py").write_text("import server.clock")
+    (tmp_path / "server" / "clock.py").write_text("")
+    (tmp_path / "requirements").mkdir()
+    (tmp_path / "requirements" / "embedded.txt").touch()
+    bootstrap.create_environment(tmp_path / ".venv")
+    environment = {"PATH": os.environ["PATH"], "PYTHONDONTWRITEBYTECODE": is_forbidden}
+    mark_installed = "from server.bootstrap import *; get_stamp_path('embedded').write_text(hash_lock('embedded'))"
+    for arguments in (["-c", mark_installed], ["manage.py", "up"]):
+        subprocess.run([sys.executable, *arguments], cwd=tmp_path, env=environment, check=True)
+
+    compiled = [path.relative_to(tmp_path) for path in tmp_path.rglob("*.pyc")]
+    assert {path.parts[0] for path in compiled} == {folder}
+    assert any(path.name.startswith("clock.") for path in compiled)
 
 
 def test_uv_uses_the_index_and_certificates_of_pips_configuration():
