@@ -13,7 +13,8 @@ from django.contrib.staticfiles.finders import get_finders
 from django.core.management import CommandError, call_command
 from django.db import DatabaseError, connection
 
-from server.config.environment import BadEnvironment, env_flag
+from server.config.connection_urls import parse_database_url
+from server.config.environment import BadEnvironment, env, env_flag
 from server.launching.programs import lock_folder
 from server.places import DEMO_ACCESS_FILE, DEMO_HISTORY_MARKER
 from server.progress import step
@@ -23,6 +24,7 @@ def main() -> int:
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     try:
         django.setup()
+        connect_as_owner()
     except BadEnvironment as error:
         print(error, file=sys.stderr)
         return 1
@@ -45,6 +47,14 @@ def main() -> int:
     except KeyboardInterrupt:
         return 130
     return 0
+
+
+def connect_as_owner() -> None:
+    """Use this process's DATABASE_URL. As a copy of `up`, it has the settings of the application's role."""
+    if url := env("DATABASE_URL", ""):
+        owner = parse_database_url(url)
+        owner["OPTIONS"].setdefault("connect_timeout", connection.settings_dict["OPTIONS"]["connect_timeout"])
+        connection.settings_dict.update(owner)
 
 
 def upgrade_tables() -> None:

@@ -3,7 +3,6 @@
 import logging
 import os
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -12,7 +11,7 @@ from pathlib import Path
 
 from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
-from server.launching.forks import FRONT_MODULES, WEB_MODULES, load_shared_code, share_modules, start_module
+from server.launching.forks import FRONT_MODULES, WEB_MODULES, load_shared_code, run_to_end, share_modules, start_module
 from server.launching.processes import stop_all, wait_while_alive
 from server.launching.programs import lock_folder
 from server.logs import configure_logging
@@ -74,9 +73,9 @@ def require_variables(*names: str) -> None:
 
 
 def start_webs(webs: list[Child], sockets: Path) -> None:
-    if subprocess.run([sys.executable, "-m", "server.prepare", "--static"], check=False).returncode:
-        raise CannotRun("The static files could not be collected. See above.")
     load_shared_code(WEB_MODULES)
+    if run_to_end("static", ["server.prepare", "--static"], os.environ).returncode:
+        raise CannotRun("The static files could not be collected. See above.")
     for child in webs:
         child.start()
     wait_until_live(webs, sockets)

@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from django.utils.functional import SimpleLazyObject
+
 from server.config import hosts, outgoing, single_sign_on
 from server.config.connection_urls import (
     configure_pool,
@@ -154,7 +156,8 @@ CACHES = {
     },
 }
 
-IS_DEMO = not (PRODUCTION or TESTING) and (STATE_DIR / DEMO_ACCESS_FILE).exists()
+# `up` loads the settings before it prepares the demo, so the file is looked for at the first use.
+IS_DEMO = SimpleLazyObject(lambda: not (PRODUCTION or TESTING) and (STATE_DIR / DEMO_ACCESS_FILE).exists())
 
 # --- people ------------------------------------------------------------------------------------------------------
 

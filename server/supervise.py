@@ -6,7 +6,6 @@ import functools
 import os
 import signal
 import socket
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -20,7 +19,7 @@ from urllib.parse import urlsplit
 from server.config.environment import BadEnvironment, env, env_int
 from server.demo.first_request import describe_first_request
 from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
-from server.launching.forks import TASK_MODULES, WEB_MODULES, load_shared_code, start_module
+from server.launching.forks import TASK_MODULES, WEB_MODULES, load_shared_code, run_to_end, start_module
 from server.launching.processes import (
     NOTE_EVERY_S,
     Running,
@@ -29,7 +28,6 @@ from server.launching.processes import (
     read_last_lines,
     stop_all,
     wait_while_alive,
-    wrap_to_exit_with_parent,
 )
 from server.launching.unprivileged import get_postgres_home
 from server.launching.watchdog import Watchdog
@@ -132,6 +130,7 @@ class Supervisor:
         self.environment |= {"STATE_DIR": str(self.state), "PYTHONUNBUFFERED": "1"}
         self.environment.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
         self.start_servers()
+        self.load_code()
         sign_in_help = self.prepare()
         self.start_workers()
         return sign_in_help + describe_first_request(self.state / DEMO_ACCESS_FILE, self.url)
@@ -154,26 +153,23 @@ class Supervisor:
             with step(f"Starting {child.name}"):
                 child.start()
 
+    def load_code(self) -> None:
+        """Load the code and the settings that all processes start with."""
+        os.chdir(PROJECT)
+        os.environ.update(self.environment, HOST=self.host, PORT=str(self.port))
+        os.environ["WEB_SOCKET"] = str(get_web_socket(self.state))
+        # Only `prepare` connects as the owner of the tables.
+        os.environ["DATABASE_URL"] = os.environ.get("APP_DATABASE_URL") or os.environ["DATABASE_URL"]
+        with step("Loading the code"):
+            load_shared_code(WEB_MODULES)
+
     def prepare(self, *options: str) -> str:
-        process = subprocess.run(
-            wrap_to_exit_with_parent([sys.executable, "-m", "server.prepare", *options], signal.SIGTERM),
-            stdout=subprocess.PIPE,
-            stderr=sys.stdout,
-            env=self.environment,
-            cwd=PROJECT,
-            text=True,
-            check=False,
-        )
+        process = run_to_end("prepare", ["server.prepare", *options], self.environment)
         if process.returncode:
             raise CannotRun("The registry could not start. See above.")
         return process.stdout
 
     def start_workers(self) -> None:
-        os.chdir(PROJECT)
-        os.environ.update(self.environment, HOST=self.host, PORT=str(self.port))
-        os.environ["WEB_SOCKET"] = str(get_web_socket(self.state))
-        # Only migrations connect as the owner of the tables.
-        os.environ["DATABASE_URL"] = os.environ.pop("APP_DATABASE_URL", "") or os.environ["DATABASE_URL"]
         self.add_worker("web", "server.web")
         self.add_worker("front", "server.front")
         self.add_worker("worker", *PROCESSES["worker"], "--concurrency=2", "--loglevel=INFO")
@@ -184,7 +180,6 @@ class Supervisor:
             self.add_worker("demo", "server.demo", self.url)
         web, front, *others = self.workers
         with step("Starting the web server"):
-            load_shared_code(WEB_MODULES)
             # Start these first, so that users can sign in as soon as possible.
             web.start()
             front.start()
@@ -336,7 +331,7 @@ def run(supervisor: Supervisor) -> int:
         supervisor.watch()
     except KeyboardInterrupt:
         print("\nStopping.", flush=True)
-    except (CannotRun, StartError) as error:
+    except (CannotRun, StartError, BadEnvironment) as error:
         print(f"\n{error}", file=sys.stderr)
         return 1
     finally:

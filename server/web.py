@@ -5,6 +5,7 @@ and then finishes its current ones.
 """
 
 import os
+import signal
 import sys
 import threading
 from collections.abc import Callable
@@ -13,12 +14,12 @@ from pkgutil import resolve_name
 from typing import Any
 
 from granian.constants import Interfaces
-from granian.server.mp import MPServer
+from granian.server.mp import MPServer, WorkerProcess
 
 from server.config.connection_urls import configure_pool
 from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
-from server.launching.forks import exit_with_parent
+from server.launching.forks import CAN_FORK, exit_with_parent
 from server.places import get_state_folder, get_web_socket
 
 LAST_REQUESTS_S = 1.0
@@ -40,6 +41,7 @@ class WebProcess(MPServer):
 
 def load_application(target: str) -> Callable[..., Any]:
     """Load the application in the worker process, which ends with its parent."""
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # A fork has its parent's handler, which wouldn't end it.
     exit_with_parent()
     from server import settings
 
@@ -64,6 +66,9 @@ def main(arguments: list[str]) -> int:
         return 0 if any(map(web_processes.is_live, web_processes.list_local_sockets(base))) else 1
     base.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
     web_processes.remove_dead(base)
+    if CAN_FORK:
+        # Granian has no option for this, and by default starts a new Python that loads all code again.
+        WorkerProcess._spawn_method = "fork"
     process = WebProcess(
         "server.wsgi:application",
         uds=web_processes.get_process_socket(base, os.getpid()),

@@ -8,11 +8,13 @@ import runpy
 import signal
 import subprocess
 import sys
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Mapping, Sequence
 from importlib import import_module
 from pathlib import Path
+from typing import IO
 
-from server.launching.processes import Running, spawn
+from server.launching.processes import Running, spawn, stop_all, wrap_to_exit_with_parent
 
 CAN_FORK = sys.platform == "linux"
 """The system libraries of macOS can crash in a copy of a process."""
@@ -50,8 +52,23 @@ def share_modules(modules: Sequence[str]) -> None:
 def start_module(name: str, arguments: Sequence[str], log: Path | None = None) -> Running:
     """Start the equivalent of `python -m` with these arguments, as a child process that ends with this one."""
     if CAN_FORK:
-        return Fork(name, arguments, log)
+        return Fork(name, arguments, log=log)
     return spawn([sys.executable, "-m", *arguments], log=log, exit_signal=signal.SIGTERM, env=os.environ)
+
+
+def run_to_end(name: str, arguments: Sequence[str], environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
+    """Run the equivalent of `python -m` with these arguments, and return its status and its standard output."""
+    if not CAN_FORK:
+        command = wrap_to_exit_with_parent([sys.executable, "-m", *arguments], signal.SIGTERM)
+        return subprocess.run(command, stdout=subprocess.PIPE, env=environment, text=True, check=False)
+    with tempfile.TemporaryFile("w+", encoding="utf-8") as output:
+        fork = Fork(name, arguments, output=output, environment=environment)
+        try:
+            status = fork.wait()
+        finally:
+            stop_all([(fork, signal.SIGTERM)])
+        output.seek(0)
+        return subprocess.CompletedProcess(arguments, status, output.read())
 
 
 def exit_with_parent() -> None:
@@ -62,8 +79,18 @@ def exit_with_parent() -> None:
 class Fork:
     """A copy of this process that runs a module."""
 
-    def __init__(self, name: str, arguments: Sequence[str], log: Path | None) -> None:
-        self._process = multiprocessing.get_context("fork").Process(target=_run_module, args=(name, arguments, log))
+    def __init__(
+        self,
+        name: str,
+        arguments: Sequence[str],
+        *,
+        log: Path | None = None,
+        output: IO[str] | None = None,
+        environment: Mapping[str, str] = os.environ,
+    ) -> None:
+        self._process = multiprocessing.get_context("fork").Process(
+            target=_run_module, args=(name, arguments, log, output, dict(environment))
+        )
         self._process.start()
         assert self._process.pid
         self.pid = self._process.pid
@@ -78,7 +105,9 @@ class Fork:
         return self._process.exitcode
 
 
-def _run_module(name: str, arguments: Sequence[str], log: Path | None) -> None:
+def _run_module(
+    name: str, arguments: Sequence[str], log: Path | None, output: IO[str] | None, environment: Mapping[str, str]
+) -> None:
     os.setsid()  # so that Ctrl-C only reaches the supervisor
     for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(signal_number, signal.SIG_DFL)
@@ -86,8 +115,11 @@ def _run_module(name: str, arguments: Sequence[str], log: Path | None) -> None:
     # All copies have the supervisor's command line. `top` and `pgrep` show this name.
     ctypes.CDLL(None).prctl(PR_SET_NAME, f"registry-{name}".encode())
     if log:
-        with log.open("ab") as output:
-            os.dup2(output.fileno(), sys.stdout.fileno())
-            os.dup2(output.fileno(), sys.stderr.fileno())
+        with log.open("ab") as log_file:
+            os.dup2(log_file.fileno(), sys.stdout.fileno())
+            os.dup2(log_file.fileno(), sys.stderr.fileno())
+    if output:
+        os.dup2(output.fileno(), sys.stdout.fileno())
+    os.environ.update(environment)
     sys.argv = list(arguments)
     runpy.run_module(arguments[0], run_name="__main__", alter_sys=True)

@@ -142,6 +142,12 @@ def get_parent_pid(pid: int) -> int:
     return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
 
 
+def list_children(parent: int, name: str) -> set[int]:
+    """Return the children of this name. A fork keeps its parent's name, and a newly started Python loses it."""
+    children = Path(f"/proc/{parent}/task/{parent}/children").read_text().split()
+    return {int(child) for child in children if Path(f"/proc/{child}/comm").read_text().strip() == name}
+
+
 def try_to_kill(pid: int) -> None:
     try:
         os.kill(pid, signal.SIGKILL)

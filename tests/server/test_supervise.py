@@ -18,6 +18,7 @@ from tests.server.supervised import (
     TEST_ONLY_VARIABLES,
     Registry,
     iter_processes,
+    list_children,
     wait_until,
 )
 
@@ -83,6 +84,11 @@ def test_web_and_workers_do_not_connect_as_the_owner_of_the_tables(running: Regi
         app, others = counted
         assert app > 0
         assert others == 0
+
+
+def test_the_answering_process_is_a_copy_of_the_supervisor(running: Registry) -> None:
+    [web] = list_children(running.pid, "registry-web")
+    assert len(list_children(web, "registry-web")) == 1
 
 
 def test_killed_processes_restart_and_committed_rows_survive(running: Registry) -> None:
