@@ -191,7 +191,6 @@ urlpatterns = [
     path("api/docs/", pages.guide, name="api-docs"),
     path("api/docs/swagger/", pages.swagger, name="api-swagger"),
     path("api/docs/grouped.json", pages.grouped_description, name="api-grouped-schema"),
-    path("api/redoc/", pages.redoc, name="api-redoc"),
     path("api/", directions.index, name="api-index"),
     path("api/v1/", directions.index, name="api-v1-index"),
     path("api/problems/<slug:name>", problems.problem_page, name="api-problem"),

@@ -276,6 +276,7 @@ STATIC_URL = "/static/"
 STATIC_ROOT = Path(env("STATIC_ROOT", str(STATE_DIR / "static")))
 # The stylesheets of the exporters are used both in pages and in exported files.
 STATICFILES_DIRS = [PROJECT / "static", ("css", PROJECT / "registry" / "formats" / "exporters" / "css")]
+STATICFILES_FINDERS = ["django.contrib.staticfiles.finders.FileSystemFinder", "server.static_files.LibraryFinder"]
 STORAGES = {
     "default": {"BACKEND": "django.core.files.storage.FileSystemStorage"},
     "staticfiles": {
@@ -284,6 +285,7 @@ STORAGES = {
         else "server.static_files.Storage",
     },
 }
+WHITENOISE_KEEP_ONLY_HASHED_FILES = True
 WHITENOISE_USE_FINDERS = WHITENOISE_AUTOREFRESH = TESTING or DEBUG
 
 # --- the machine's face ------------------------------------------------------------------------------------------
@@ -308,9 +310,6 @@ SPECTACULAR_SETTINGS: dict[str, Any] = {
     "SERVERS": [{"url": "/", "description": "This registry"}],
     "OAS_VERSION": "3.1.0",
     "SERVE_INCLUDE_SCHEMA": False,
-    "SWAGGER_UI_DIST": "SIDECAR",
-    "SWAGGER_UI_FAVICON_HREF": "SIDECAR",
-    "REDOC_DIST": "SIDECAR",
     "SCHEMA_PATH_PREFIX": "/api/v1",
     "ENUM_GENERATE_CHOICE_DESCRIPTION": False,
     "PATH_CONVERTER_OVERRIDES": {"name": {"type": "string"}, "version": {"type": "string"}},

@@ -89,7 +89,7 @@ def _get_json_schema(message: Node) -> Node:
 
 
 def _list_fields(schema: Node, prefix: str = "") -> list[FieldRow]:
-    """List the fields of a body, and those of a list's items. Redoc shows the deeper ones."""
+    """List the fields of a body, and those of a list's items. Swagger UI shows the deeper ones."""
     rows = []
     for name, field in schema.get("properties", {}).items():
         resolved = _resolve(field)

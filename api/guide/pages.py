@@ -1,4 +1,4 @@
-"""The guide at /api/docs/, and the same operations in Swagger UI and Redoc."""
+"""The guide at /api/docs/, and the same operations in Swagger UI."""
 
 from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.shortcuts import render
@@ -8,10 +8,10 @@ from api.guide.groups import load_groups
 from api.openapi import build_description
 from api.problems import read_only
 
-# Swagger UI and Redoc set inline styles with JavaScript. Scripts are only loaded from this server, and none are inline.
+# Swagger UI sets inline styles with JavaScript. Scripts are only loaded from this server, and none are inline.
 PAGE_POLICY = (
     "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self'; "
-    "connect-src 'self'; worker-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
 
 
@@ -22,7 +22,7 @@ def guide(request: HttpRequest) -> HttpResponse:
 
 @read_only
 def grouped_description(request: HttpRequest) -> HttpResponse:
-    """Return the description with the groups in place of its tags, for Swagger UI and Redoc."""
+    """Return the description with the groups in place of its tags, for Swagger UI."""
     description = build_description()
     operations = index_operations(description)
     paths: dict[str, dict[str, object]] = {}
@@ -37,16 +37,6 @@ def grouped_description(request: HttpRequest) -> HttpResponse:
 @read_only
 def swagger(request: HttpRequest) -> HttpResponse:
     """Show the description with Swagger UI, where users can send requests."""
-    return _render_page(request, "api/swagger.html")
-
-
-@read_only
-def redoc(request: HttpRequest) -> HttpResponse:
-    """Show the description with Redoc."""
-    return _render_page(request, "api/redoc.html")
-
-
-def _render_page(request: HttpRequest, template: str) -> HttpResponse:
-    page = render(request, template)
+    page = render(request, "api/swagger.html")
     page["Content-Security-Policy"] = PAGE_POLICY
     return page

@@ -147,7 +147,6 @@ EXPECTED = {
     ("api-docs", "GET"):                        (200, 200, 200, 200, 200, 200),
     ("api-swagger", "GET"):                     (200, 200, 200, 200, 200, 200),
     ("api-grouped-schema", "GET"):              (200, 200, 200, 200, 200, 200),
-    ("api-redoc", "GET"):                       (200, 200, 200, 200, 200, 200),
     ("api-problem", "GET"):                     (200, 200, 200, 200, 200, 200),
     ("api-nothing", "GET"):                     (404, 404, 404, 404, 404, 404),
     ("metrics", "GET"):                         (200, 200, 200, 200, 200, 200),  # from this machine; see test_metrics

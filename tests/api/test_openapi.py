@@ -20,7 +20,6 @@ from tests.record_fields import build_full_document
 from tests.sample_data import build_document
 
 PUBLIC = ("/api/v1/keys",)
-PAGES = ("/api/docs/swagger/", "/api/redoc/")
 
 
 @pytest.mark.slow
@@ -106,11 +105,10 @@ def test_record_json_schema_accepts_valid_and_rejects_invalid_records(client: Cl
     assert client.get("/api/schemas/design-record.json", headers={"If-None-Match": response["ETag"]}).status_code == 304
 
 
-@pytest.mark.parametrize("page", PAGES)
-def test_docs_pages_load_only_local_assets(client: Client, page: str) -> None:
-    response = client.get(page)
+def test_swagger_ui_loads_only_local_assets(client: Client) -> None:
+    response = client.get("/api/docs/swagger/")
     text = response.content.decode()
-    addresses = re.findall(r'(?:src|href|data-schema|spec-url)="([^"]+)"', text)
+    addresses = re.findall(r'(?:src|href|data-schema)="([^"]+)"', text)
     assert all(url.startswith(("/static/", "/api/")) for url in addresses)
     assert all(finders.find(url.removeprefix("/static/")) for url in addresses if url.startswith("/static/"))
     assert "'unsafe-inline'" not in re.findall(r"script-src[^;]*", response["Content-Security-Policy"])[0]

@@ -68,7 +68,9 @@ def test_a_write_to_an_unknown_address_is_not_found(db: None, method: str, addre
     assert (response.status_code, response["Content-Type"]) == (404, MEDIA_TYPE)
 
 
-@pytest.mark.parametrize("address", ["/api/docs/", "/api/redoc/", "/api/schema/", "/api/v1/keys", "/api/v1/apply"])
+@pytest.mark.parametrize(
+    "address", ["/api/docs/", "/api/docs/swagger/", "/api/schema/", "/api/v1/keys", "/api/v1/apply"]
+)
 def test_a_write_without_a_token_is_refused_and_not_redirected(db: None, address: str) -> None:
     response = Client(enforce_csrf_checks=True).post(address)
     assert response.status_code in (401, 405)

@@ -15,7 +15,7 @@ from django.urls import Resolver404, resolve
 from server.places import PROJECT
 from tests.awkward.texts import SLUGS
 
-UNCHANGING_PATHS = ("/manual/", "/static/", "/sdk/", "/rules/", "/api/docs/", "/api/redoc/", "/api/schema", "/sign-in/")
+UNCHANGING_PATHS = ("/manual/", "/static/", "/sdk/", "/rules/", "/api/docs/", "/api/schema", "/sign-in/")
 """These show no stored text."""
 LINKS = "//@href | //@hx-get | //img/@src"
 

@@ -30,13 +30,6 @@ def test_requests_can_be_tried_in_swagger(live_server: Any, context: BrowserCont
     picture(page, "api-swagger")
 
 
-def test_the_description_can_be_read_in_redoc(live_server: Any, context: BrowserContext) -> None:
-    page = context.new_page()
-    page.goto(f"{live_server.url}/api/redoc/")
-    expect(page.get_by_role("heading", name="Integration registry")).to_be_visible(timeout=120_000)
-    expect(page.get_by_text("Circuit breaker").first).to_be_attached()
-
-
 def test_a_job_leads_to_its_example(live_server: Any, context: BrowserContext, list_layout_problems: Any) -> None:
     def open_job(page: Page) -> None:
         page.get_by_role("link", name="Change one value").click()
