@@ -3,13 +3,11 @@
 import sys
 
 from server.platforms import require_usable_system
+lazy from server import cli  # It imports modules that Windows doesn't have.
 
 
 def main() -> int:
     require_usable_system()
-    # It imports modules that Windows doesn't have.
-    from server import cli
-
     return cli.main(sys.argv[1:])
 
 

@@ -4,13 +4,18 @@ import argparse
 import os
 import sys
 import tomllib
+from importlib import import_module
 from pathlib import Path
 from typing import NoReturn
+
+lazy from django.core.management import execute_from_command_line
+lazy from django.db import DatabaseError
 
 from server.config.environment import BadEnvironment, env, read_file
 from server.launching.processes import StartError
 from server.places import PROJECT
 from server.supervise import PROCESSES, run_own_servers
+lazy from server.installation.command import main as initialize
 
 WITH_ARGUMENTS = ("worker", "beat", "sbom")
 NEED_SETTINGS = ("serve", "web", "worker", "beat")
@@ -40,8 +45,6 @@ def main(arguments: list[str]) -> int:
         return 0 if rest in ([], ["-h"], ["--help"]) else 2
     command, *extra = rest
     if command == "init":
-        from server.installation.command import main as initialize
-
         return initialize(extra)
     if command in PROCESSES and command not in WITH_ARGUMENTS and extra:
         parser.error(f"{command} takes no arguments. It reads settings such as PORT from the environment.")
@@ -51,7 +54,7 @@ def main(arguments: list[str]) -> int:
             with run_own_servers():
                 return _manage(command, extra)
         if command in NEED_SETTINGS or command not in PROCESSES:
-            import server.settings  # noqa: F401 - so that a wrong setting gives one sentence, and no traceback
+            import_module("server.settings")  # so that a wrong setting gives one sentence, and no traceback
         if command in PROCESSES:
             _exec_module(*PROCESSES[command], *extra)
         return _manage(command, extra)
@@ -97,9 +100,6 @@ def _exec_module(module: str, *arguments: str) -> NoReturn:
 
 
 def _manage(command: str, arguments: list[str]) -> int:
-    from django.core.management import execute_from_command_line
-    from django.db import DatabaseError
-
     if command == "migrate" and set(arguments) <= {"--no-input", "--noinput"}:
         command = "upgrade_database"
         arguments = []

@@ -18,6 +18,11 @@ from server.config.environment import BadEnvironment, env, env_flag
 from server.launching.programs import lock_folder
 from server.places import DEMO_ACCESS_FILE, DEMO_HISTORY_MARKER
 from server.progress import step
+lazy from registry.demo.access_file import write_access_file
+lazy from registry.demo.traffic import load_past_traffic
+lazy from registry.models import Organisation, Person
+lazy from registry.services.set_up import organisation
+lazy from registry.services.set_up.organisation import FIRST_USERNAME
 
 
 def main() -> int:
@@ -81,23 +86,16 @@ def wants_demo() -> bool:
 
 
 def was_started_empty() -> bool:
-    from registry.models import Organisation, Person
-    from registry.services.set_up.organisation import FIRST_USERNAME
-
     return Organisation.objects.exists() or Person.objects.filter(username=FIRST_USERNAME).exists()
 
 
 def print_first_link() -> None:
-    from registry.services.set_up import organisation
-
     if url := organisation.invite_first_administrator():
         print(f"Open this link to become the first administrator, {organisation.FIRST_USERNAME}:\n{url}")
 
 
 def prepare_demo() -> None:
     """Load the demo once per database, so that later changes by users are kept."""
-    from registry.demo.access_file import write_access_file
-
     marker = get_demo_marker()
     if not marker.exists():
         output = io.StringIO()
@@ -112,8 +110,6 @@ def prepare_demo() -> None:
 
 
 def load_demo_history() -> int:
-    from registry.demo.traffic import load_past_traffic
-
     with step("Loading the demo's history", out=sys.stderr):
         load_past_traffic()
     (Path(settings.STATE_DIR) / DEMO_HISTORY_MARKER).unlink()

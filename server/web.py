@@ -21,6 +21,7 @@ from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
 from server.launching.forks import CAN_FORK, exit_with_parent
 from server.places import get_state_folder, get_web_socket
+lazy from server import clock, pool_watch, settings  # The first two need Django to be set up.
 
 LAST_REQUESTS_S = 1.0
 """How long requests may still arrive after the socket was removed, in seconds."""
@@ -43,13 +44,9 @@ def load_application(target: str) -> Callable[..., Any]:
     """Load the application in the worker process, which ends with its parent."""
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # A fork has its parent's handler, which wouldn't end it.
     exit_with_parent()
-    from server import settings
-
     pool_size = env_int("DATABASE_POOL_SIZE", default=env_int("WEB_THREADS", default=8) + 2)
     configure_pool(settings.DATABASES["default"], pool_size)
     application: Callable[..., Any] = resolve_name(target)
-    from server import clock, pool_watch  # need Django to be set up
-
     pool_watch.start()
     clock.start()
     return application

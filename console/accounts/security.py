@@ -14,6 +14,8 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.utils.text import Truncator
 from django.views.decorators.http import require_POST
+lazy import qrcode
+lazy from qrcode.image.svg import SvgPathFillImage
 
 from console.accounts import session, single_sign_on, user_agents
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
@@ -216,7 +218,4 @@ def _report_success(request: PageRequest, message: str, codes: list[str] | None 
 
 
 def _render_qr_code(text: str) -> str:
-    import qrcode
-    from qrcode.image.svg import SvgPathFillImage
-
     return f"data:image/svg+xml,{quote(qrcode.make(text, image_factory=SvgPathFillImage).to_string())}"

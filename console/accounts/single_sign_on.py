@@ -23,6 +23,7 @@ from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, second_factors, single_sign_on
 from registry.services.accounts.identities import Identity
 from registry.support.errors import DomainError, NotAllowed
+lazy from console.accounts import openid_connect
 
 ID_TOKEN = "sso_id_token"  # noqa: S105 - a key of the session
 CONFIRMATION = "sso_confirmation"
@@ -108,8 +109,6 @@ def second_factor(request: PageRequest) -> HttpResponse:
 @require_GET
 def callback(request: PageRequest) -> HttpResponse:
     _require_provider()
-    from console.accounts import openid_connect
-
     return_url = reverse("home")
     try:
         state = openid_connect.take_state(request)
@@ -135,8 +134,6 @@ def sign_out(request: PageRequest) -> HttpResponse:
     id_token = request.session.get(ID_TOKEN)
     auth.logout(request)
     if id_token and settings.OIDC_ISSUER and settings.OIDC_SIGN_OUT:
-        from console.accounts import openid_connect
-
         try:
             if url := openid_connect.build_sign_out_url(request, id_token):
                 return _leave(request, url)
@@ -165,8 +162,6 @@ def _resolve_person(request: PageRequest, intent: dict[str, Any], identity: Iden
 
 def _build_provider_url(request: PageRequest, intent: dict[str, Any], *, fresh: bool) -> str:
     _require_provider()
-    from console.accounts import openid_connect
-
     can_ask_again = not single_sign_on.signs_with_second_factor()
     return openid_connect.build_authorization_url(request, intent, fresh=fresh and can_ask_again)
 

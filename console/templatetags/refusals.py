@@ -1,14 +1,11 @@
 """The summary at the top of a page whose form was refused."""
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from django import template
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
-
-if TYPE_CHECKING:
-    from bs4 import Tag
+lazy from bs4 import BeautifulSoup, Tag
 
 CONTROLS = "input:not([type=hidden]), select, textarea"
 register = template.Library()
@@ -29,8 +26,6 @@ def with_refusals(context: template.Context, content: SafeString) -> SafeString:
 
 def _iter_refusals(html: str) -> Iterator[tuple[str, str, str]]:
     """Yield the ID of the control, its label and the message. An alert above all controls is at the top already."""
-    from bs4 import BeautifulSoup  # large, and only needed after a refusal
-
     page = BeautifulSoup(html, "lxml")
     is_below_control = False
     for element in page.select(f"{CONTROLS}, .error, .errorlist > li, .is-bad[role=alert]:not([hidden])"):

@@ -6,6 +6,10 @@ from base64 import urlsafe_b64encode
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
+lazy from botocore.auth import SigV4QueryAuth
+lazy from botocore.awsrequest import AWSRequest
+lazy from botocore.credentials import Credentials
+
 from .base import QueueAddress, Unreachable
 from .kafka_description import MSK_IAM, OAUTH, OAUTH_EXTENSIONS
 
@@ -55,10 +59,6 @@ def _build_token_config(token: str, extensions: dict[str, str]) -> dict[str, Any
 
 def sign_msk_token(key: str, secret: str, session_token: str, region: str) -> str:
     """Return the token that Amazon MSK accepts: a signed URL, which is never requested from here."""
-    from botocore.auth import SigV4QueryAuth
-    from botocore.awsrequest import AWSRequest
-    from botocore.credentials import Credentials
-
     request = AWSRequest("GET", f"https://kafka.{region}.amazonaws.com/", params={"Action": "kafka-cluster:Connect"})
     credentials = Credentials(key, secret, session_token or None)
     SigV4QueryAuth(credentials, "kafka-cluster", region, expires=TOKEN_LIFETIME_S).add_auth(request)

@@ -6,6 +6,8 @@ import posixpath
 import re
 from urllib.parse import unquote
 
+lazy from PIL import Image
+
 MAX_SIZE = 10_000_000
 MAX_TOTAL_SIZE = 50_000_000
 """The limit for all attachments of one record together, in bytes."""
@@ -31,9 +33,6 @@ def compute_digest(content: bytes) -> str:
 
 def detect_media_type(content: bytes) -> str:
     """Return the type of a picture by its content, never by its name. Everything else is a download."""
-    # Most processes never need this library.
-    from PIL import Image
-
     if _SVG_START.match(content[:5_000]):
         return SVG
     try:

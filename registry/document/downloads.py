@@ -9,6 +9,7 @@ from registry.formats.exporters.printing.blocks import Block
 from registry.models import Version
 from registry.services.authoring.exports import build_cover
 from registry.support.errors import Conflict
+lazy from registry.document.printing.chapters import write_chapters
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +39,4 @@ def build_download(version: Version, exporter: Exporter, contract: str = "") -> 
 def _write_chapters(
     record: DesignRecord, files: Mapping[str, bytes], type_names: Mapping[frozenset[str], str], slug: str
 ) -> Iterator[Block]:
-    # Its libraries are large, and only PDF and Word need them.
-    from registry.document.printing.chapters import write_chapters
-
     return write_chapters(record, files, type_names, slug)

@@ -12,6 +12,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
+lazy import certifi
+
 MAX_PROXY_ANSWER_SIZE = 16_000
 
 
@@ -85,8 +87,6 @@ class Routes:
 
     def create_tls_context(self) -> ssl.SSLContext:
         """Trust the system's authorities, Mozilla's and the operator's."""
-        import certifi
-
         context = ssl.create_default_context()
         context.load_verify_locations(certifi.where(), cadata=self.authorities or None)
         return context
@@ -95,8 +95,6 @@ class Routes:
         """Return all trusted certificates, for libraries that take no context. None if their default is enough."""
         if not self.authorities:
             return None
-        import certifi
-
         files = filter(None, (ssl.get_default_verify_paths().cafile, certifi.where()))
         return b"\n".join((*(Path(file).read_bytes() for file in files), self.authorities.encode()))
 

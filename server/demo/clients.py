@@ -15,11 +15,15 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+lazy import django
+
 from server.config.environment import env
 from server.demo import runtimes
 from server.launching.processes import StartError, stop_all, wrap_to_exit_with_parent
 from server.places import PROJECT, PYTHON_SDK
 from server.supervise import ignore_signals, is_responding, stop_on_signals
+lazy from registry.demo.access_file import build_url
+lazy from server.demo.tokens import issue_temporary_token
 
 Process = subprocess.Popen[str]
 OutputQueue = queue.Queue[tuple[str, str]]
@@ -83,12 +87,8 @@ def provide_token(options: argparse.Namespace) -> Iterator[str]:
     if options.token:
         yield options.token
         return
-    import django
-
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
-    from server.demo.tokens import issue_temporary_token
-
     with issue_temporary_token(options.system, options.environment) as token:
         yield token
 
@@ -99,9 +99,6 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
     if options.token:
         yield None
         return
-    from registry.demo.access_file import build_url
-    from server.demo.tokens import issue_temporary_token
-
     with issue_temporary_token("loyalty-service", "production") as token:
         yield build_url(), token
 

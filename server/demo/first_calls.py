@@ -6,6 +6,8 @@ from collections import defaultdict
 import django
 
 from registry.demo import services
+lazy from registry.models import Environment, Integration
+lazy from registry.services.monitoring.promises.evidence import load_evidence
 
 MAX_WAIT_S = 30
 """A service never reports if a user has revoked its token or removed its contract."""
@@ -25,9 +27,6 @@ def main() -> None:
 
 
 def are_reported(contracts_by_slug: dict[str, set[str]]) -> bool:
-    from registry.models import Environment, Integration
-    from registry.services.monitoring.promises.evidence import load_evidence
-
     integrations = Integration.objects.filter(slug__in=contracts_by_slug)
     for environment in Environment.objects.filter(slug=ENVIRONMENT):
         for evidence in load_evidence(integrations, environment).values():

@@ -8,11 +8,10 @@ import asyncio
 import os
 import sys
 
+lazy import rattler  # An installed registry with its own servers does not have it.
+
 
 async def install(channel: str, folder: str, *packages: str) -> None:
-    # Imported here, because an installed registry with its own servers does not have this library.
-    import rattler
-
     records = await rattler.solve([channel], packages, virtual_packages=rattler.VirtualPackage.detect())
     await rattler.install(records, folder, show_progress=False)
 

@@ -9,6 +9,8 @@ from functools import cache
 from pathlib import Path
 from urllib.parse import quote
 
+lazy from redis import Redis, RedisError
+
 from server.launching.processes import StartError, spawn, start_until_ready, stop
 from server.launching.programs import ensure_programs
 from server.launching.unprivileged import create_private_folder, wrap_unprivileged
@@ -145,9 +147,6 @@ class Valkey:
         return spawn(self.build_command(), log=self.log, exit_signal=signal.SIGTERM, env=build_server_environment())
 
     def is_ready(self) -> bool:
-        # Imported here, because the settings of every process import this package, but few processes need the client.
-        from redis import Redis, RedisError
-
         try:
             with Redis.from_url(self.url, socket_timeout=1) as client:
                 return bool(client.ping())

@@ -14,6 +14,10 @@ from importlib import import_module
 from pathlib import Path
 from typing import IO
 
+lazy import django
+lazy from django.template import engines
+lazy from django.urls import reverse
+
 from server.launching.processes import Running, spawn, stop_all, wrap_to_exit_with_parent
 
 CAN_FORK = sys.platform == "linux"
@@ -29,10 +33,6 @@ def load_shared_code(modules: Sequence[str]) -> None:
     """Load what the copies need. This must start no thread and open no connection, because copies can't share those."""
     if not CAN_FORK:
         return
-    import django
-    from django.template import engines
-    from django.urls import reverse
-
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
     reverse("home")  # imports all views

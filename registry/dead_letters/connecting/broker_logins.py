@@ -8,6 +8,9 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote_plus, urlencode
 
+lazy from botocore.exceptions import BotoCoreError, ClientError
+lazy from botocore.session import Session
+
 from registry.brokers import Unreachable
 from registry.brokers.description import Login
 from registry.dead_letters.connecting import broker_networks, broker_secrets, typed_logins
@@ -68,9 +71,6 @@ def forget(broker: Broker) -> None:
 
 
 def _resolve_aws_chain(broker: Broker) -> tuple[Credentials, float]:
-    from botocore.exceptions import BotoCoreError, ClientError
-    from botocore.session import Session
-
     profile = broker.credentials.removeprefix(AWS_PREFIX)
     try:
         # A profile that is named explicitly would hide the environment variables.

@@ -22,6 +22,7 @@ from .base import (
     WriterSchema,
 )
 from .framing import Frame
+lazy from . import avro, protobuf
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,16 +143,12 @@ def _decode_binary(body: bytes, headers: Headers, schemas: SchemaFinder) -> Deco
 def _decode_with(schema: WriterSchema, frame: Frame) -> Decoded:
     if schema.language == "json":
         try:
-            from . import avro  # a large library that few installations need
-
             return avro.decode(frame.content, schema)
         except DecodeError:
             if _is_json(frame.content):
                 return frame.content, Layer("JSON Schema", bytes)
             raise
     choice, content = framing.split_message_choice(frame)
-    from . import protobuf  # a large library that few installations need
-
     text, layer = protobuf.decode(content, schema, schema.message_name or choice)
     prefix = frame.content[: len(frame.content) - len(content)]
     return text, replace(layer, encode=lambda edited: prefix + layer.encode(edited))

@@ -7,6 +7,9 @@ from datetime import date, timedelta
 from functools import cache, lru_cache
 from typing import NamedTuple
 
+lazy import holidays
+lazy from holidays.registry import COUNTRIES, FINANCIAL
+
 TARGET = "XECB"
 _COMMON_NAMES = {
     **dict.fromkeys(("TARGET", "TARGET2", "T2"), TARGET),
@@ -26,8 +29,6 @@ class _Year(NamedTuple):
 
 @cache
 def _index_codes() -> dict[str, str]:
-    from holidays.registry import COUNTRIES, FINANCIAL
-
     codes: dict[str, str] = {}
     for name, (_, code, *aliases) in (FINANCIAL | COUNTRIES).items():
         codes |= dict.fromkeys((name.replace("_", " ").upper(), code, *aliases), code)
@@ -37,8 +38,6 @@ def _index_codes() -> dict[str, str]:
 @lru_cache(maxsize=256)
 def find_calendar(name: str) -> str:
     """Return the code of a country, a region or a market, such as DE, GB-ENG or XNYS. Return "" for an unknown one."""
-    import holidays
-
     country, _, region = _COMMON_NAMES.get(name.upper(), name.upper()).partition("-")
     code = _index_codes().get(country, "")
     if not code or not region:
@@ -47,8 +46,6 @@ def find_calendar(name: str) -> str:
 
 
 def describe_calendar(calendar: str) -> str:
-    from holidays.registry import COUNTRIES, FINANCIAL
-
     country, _, region = calendar.partition("-")
     class_name = next(name for name, code, *_ in (FINANCIAL | COUNTRIES).values() if code == country)
     name = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", class_name)
@@ -61,8 +58,6 @@ def describe_calendar(calendar: str) -> str:
 
 @lru_cache(maxsize=256)
 def _load_year(calendar: str, year: int) -> _Year:
-    import holidays
-
     country, _, region = calendar.partition("-")
     # For a year that it only knows in part, the package warns.
     with warnings.catch_warnings(record=True, action="always", category=UserWarning) as doubts:
@@ -76,8 +71,6 @@ def _load_year(calendar: str, year: int) -> _Year:
 @lru_cache(maxsize=256)
 def list_differing_regions(calendar: str, year: int) -> dict[str, str]:
     """Return the calendars of a country's regions by their names, if any has other business days than the country."""
-    import holidays
-
     if not calendar or "-" in calendar:
         return {}
     country = getattr(holidays, calendar)

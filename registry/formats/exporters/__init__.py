@@ -19,6 +19,8 @@ from .saga import write_saga_mermaid
 from .schemas import write_json_schema
 from .topology import write_topology_mermaid
 from .yaml_json import write_json, write_yaml
+lazy from .printing.pdf import write_pdf
+lazy from .printing.word import write_word
 
 
 def _reveal_hidden_in(write: Callable[..., str]) -> Callable[[DesignRecord, Cover], str]:
@@ -27,15 +29,10 @@ def _reveal_hidden_in(write: Callable[..., str]) -> Callable[[DesignRecord, Cove
 
 
 def _write_pdf(record: DesignRecord, cover: Cover) -> bytes:
-    # Most processes never need these libraries, which are large.
-    from .printing.pdf import write_pdf
-
     return write_pdf(record, cover)
 
 
 def _write_word(record: DesignRecord, cover: Cover) -> bytes:
-    from .printing.word import write_word
-
     return write_word(record, cover)
 
 

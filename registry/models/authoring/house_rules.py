@@ -1,14 +1,11 @@
 """Checks that a company adds to the built-in rules."""
 
-from typing import TYPE_CHECKING
-
 from django.db import models
 from django.db.models import Q
 
-from ..checks import SLUG
+lazy from registry.design.rules import house
 
-if TYPE_CHECKING:
-    from registry.design.rules import house
+from ..checks import SLUG
 
 
 class HouseRule(models.Model):
@@ -26,6 +23,4 @@ class HouseRule(models.Model):
         return self.slug
 
     def parse(self) -> house.HouseRule:
-        from registry.design.rules import house  # the rules load several parsers, which most commands don't need
-
         return house.parse_rule({**self.definition, "id": self.slug})

@@ -2,21 +2,26 @@
 
 import json
 import struct
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlsplit
 
 from django.db import transaction
 from django.utils import timezone
+lazy from fido2.server import Fido2Server, reject_cross_origin
+lazy from fido2.webauthn import (
+    AttestedCredentialData,
+    AuthenticationResponse,
+    PublicKeyCredentialRpEntity,
+    PublicKeyCredentialUserEntity,
+    ResidentKeyRequirement,
+    UserVerificationRequirement,
+)
 
 from registry.models import Passkey, Person
 from registry.services import locks
 from registry.services.accounts import attempts, passwords, second_factors
 from registry.services.validation import clean_line
 from registry.support.errors import NotAllowed
-
-if TYPE_CHECKING:
-    from fido2.server import Fido2Server
-    from fido2.webauthn import AttestedCredentialData
 
 Challenge = tuple[dict[str, Any], dict[str, Any]]
 """The options for the browser, and the state that the server keeps until the browser answers."""
@@ -26,8 +31,6 @@ FIDO_ERRORS = (ValueError, TypeError, LookupError, AttributeError, RecursionErro
 
 
 def start_registration(site: str, *, by: Person) -> Challenge:
-    from fido2.webauthn import PublicKeyCredentialUserEntity, ResidentKeyRequirement, UserVerificationRequirement
-
     options, state = _build_server(site).register_begin(
         PublicKeyCredentialUserEntity(id=str(by.pk).encode(), name=by.username, display_name=by.name),
         credentials=[_load_credential(passkey) for passkey in Passkey.objects.filter(person=by)],
@@ -58,8 +61,6 @@ def add(site: str, state: dict[str, Any], answer: str, *, name: str, by: Person)
 
 def start_authentication(site: str, *, by: Person | None = None) -> Challenge:
     """The device has to ask for a PIN or fingerprint, so a passkey is two factors by itself."""
-    from fido2.webauthn import UserVerificationRequirement
-
     credentials = [_load_credential(passkey) for passkey in Passkey.objects.filter(person=by)] if by else None
     options, state = _build_server(site).authenticate_begin(
         credentials, user_verification=UserVerificationRequirement.REQUIRED
@@ -97,8 +98,6 @@ def _identify(site: str, state: dict[str, Any], answer: str) -> Person:
 
 @transaction.atomic
 def _verify_owner(site: str, state: dict[str, Any], answer: str) -> Person:
-    from fido2.webauthn import AuthenticationResponse
-
     response = AuthenticationResponse.from_dict(json.loads(answer))
     passkey = Passkey.objects.select_for_update(of=("self",)).get(credential_id=response.raw_id, person__is_active=True)
     _build_server(site).authenticate_complete(state, [_load_credential(passkey)], response)
@@ -111,16 +110,11 @@ def _verify_owner(site: str, state: dict[str, Any], answer: str) -> Person:
 
 
 def _build_server(site: str) -> Fido2Server:
-    from fido2.server import Fido2Server, reject_cross_origin
-    from fido2.webauthn import PublicKeyCredentialRpEntity
-
     party = PublicKeyCredentialRpEntity(name="Integration registry", id=urlsplit(site).hostname)
     return Fido2Server(party, verify_origin=lambda origin: origin == site, verify_top_origin=reject_cross_origin)
 
 
 def _load_credential(passkey: Passkey) -> AttestedCredentialData:
-    from fido2.webauthn import AttestedCredentialData
-
     return AttestedCredentialData(bytes(passkey.credential))
 
 

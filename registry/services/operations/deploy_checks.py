@@ -11,6 +11,8 @@ from django.contrib.auth.models import Group
 from django.core import checks
 from django.db import DatabaseError
 
+lazy from registry.formats.exporters.maps import LayoutError, arrange
+
 MAP_PACKAGES = "libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1"
 """The packages of Debian 13 with the libraries that Graphviz loads from the system."""
 
@@ -70,9 +72,6 @@ def check_single_sign_on(**_: Any) -> list[checks.CheckMessage]:
 
 def check_map(**_: Any) -> list[checks.CheckMessage]:
     """Lay out a small map in the same way as the page."""
-    # Every process loads this module, and few need the exporters.
-    from registry.formats.exporters.maps import LayoutError, arrange
-
     nodes = [{"id": name, "width": 100, "height": 40} for name in ("a", "b")]
     graph = {"nodes": nodes, "lines": [{"id": "line", "start": "a", "end": "b", "kind": "call"}]}
     try:

@@ -9,6 +9,9 @@ import zipfile
 from ..accounting.markup import find_missing_texts
 from . import archives
 from .files import decode_text
+lazy from .web_archives import unpack_page
+lazy from .web_pages import MAX_LOSSES, convert_html, convert_stored_page
+lazy from .word import MAIN_PART, convert_word
 
 PAGE_ENDINGS = (".html", ".htm", ".xhtml")
 _PAGE_START = re.compile(
@@ -60,11 +63,6 @@ def _remove_byte_order_mark(content: bytes) -> bytes:
 @functools.lru_cache(maxsize=1)
 def convert(content: bytes, encoding: str = "") -> tuple[str, list[str]]:
     """Return the text and the losses. Raises InvalidRecord. A preview reads the same file again after every answer."""
-    # Most processes never need their libraries.
-    from .web_archives import unpack_page
-    from .web_pages import MAX_LOSSES, convert_html, convert_stored_page
-    from .word import MAIN_PART, convert_word
-
     markup = _remove_byte_order_mark(content)
     if is_word(content):
         text, losses = convert_html(convert_word(content))

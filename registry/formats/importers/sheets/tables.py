@@ -12,6 +12,9 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
+lazy import openpyxl
+lazy from openpyxl.worksheet.cell_range import CellRange
+
 from registry.design.record import characters
 from registry.design.record.findings import InvalidRecord
 from registry.support.names import derive_slug
@@ -125,8 +128,6 @@ def _read_cell(cell: Any, sheet: FilePosition, contents: SheetContents) -> Any:
 
 
 def _load_workbook(content: bytes) -> Any:
-    import openpyxl  # Takes long to import, and is rarely needed.
-
     parts = archives.unpack(content)
     try:
         _check_cells(parts)
@@ -139,8 +140,6 @@ def _load_workbook(content: bytes) -> Any:
 
 
 def _check_cells(parts: Mapping[str, bytes]) -> None:
-    from openpyxl.worksheet.cell_range import CellRange
-
     count = 0
     for part in parts.values():
         spans = itertools.chain.from_iterable(map(_RANGE.findall, _SPANNING.findall(part)))

@@ -256,7 +256,7 @@ def run_mock(args: argparse.Namespace, read: Callable[[], dict[str, Any]]) -> in
 def run_mcp(remote: Remote) -> int:
     """Serve a coding agent until it closes the input, and return the exit code."""
     try:
-        from .mcp_server import build_server
+        from .mcp_server import build_server  # noqa: PLC0415
     except ImportError as error:
         print(f"{error}. Install it: pip install 'mcp>=2.4,<3'", file=sys.stderr)
         return 2

@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+from prometheus_client import CollectorRegistry, generate_latest
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector as Base
 
@@ -135,8 +136,6 @@ def _is_open(integration: Integration, outlet: Outlet) -> bool:
 
 def serve_text(registry: Registry) -> bytes:
     """Return the metrics as text, for programs without a /metrics endpoint."""
-    from prometheus_client import CollectorRegistry, generate_latest
-
     collector_registry = CollectorRegistry()
     collector_registry.register(Collector(registry))
     return generate_latest(collector_registry)

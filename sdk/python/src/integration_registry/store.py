@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+lazy import fcntl  # Windows doesn't have it.
 
 from .acceptance import Answer
 from .settings import Unusable, read_object
@@ -106,8 +107,6 @@ class Store:
         if os.name != "posix":  # other systems have no lock between writers, but the file is still complete
             yield
             return
-        import fcntl
-
         with open(self.folder / f".{integration}.lock", "ab", opener=_open_private) as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield

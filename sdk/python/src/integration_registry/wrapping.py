@@ -17,6 +17,7 @@ from .httpx_library import HTTPX_LIBRARY, Library
 from .policy import Policy
 from .transport import AsyncPolicyTransport, PolicyTransport
 from .wire import add_deadlines
+lazy from .httpx2_library import HTTPX2_LIBRARY  # httpx2 is optional.
 
 
 def wrap_client(client: Any, policy: Policy, choose_base_url: Callable[[str | None], str]) -> None:
@@ -42,8 +43,6 @@ def _find_library(client: object) -> Library:
         return HTTPX_LIBRARY
     httpx2 = sys.modules.get("httpx2")
     if httpx2 and isinstance(client, httpx2.Client | httpx2.AsyncClient):
-        from .httpx2_library import HTTPX2_LIBRARY  # httpx2 is optional
-
         return HTTPX2_LIBRARY
     raise TypeError(f"only a client of httpx or httpx2 can be wrapped, not {type(client).__name__}")
 

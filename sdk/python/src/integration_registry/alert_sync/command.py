@@ -15,6 +15,7 @@ from ..records.errors import Failure, Unreachable
 from . import loaded
 from .installing import EditedMeanwhile, Server, SyncError, Update, install
 from .swapping import read_content
+lazy from .merging import outline_registry_routes
 
 if TYPE_CHECKING:
     from .merging import Merger
@@ -159,7 +160,7 @@ class Synchronizer:
     def _merge(self, own_text: str, fetched_text: str, *, has_url_files: bool) -> tuple[str, list[str]]:
         """Parsing takes seconds for a thousand integrations, so it is only repeated if an input has changed."""
         try:
-            from .merging import Merger
+            from .merging import Merger  # noqa: PLC0415
         except ImportError as error:
             raise SyncError(f"{error}. Install it: pip install ruamel.yaml") from None
         if self.last_merge:
@@ -194,8 +195,6 @@ class Synchronizer:
 
 
 def _has_registry_routes(update: Update) -> bool:
-    from .merging import outline_registry_routes
-
     _, loaded_text = loaded.fetch_status(update.server)
     return outline_registry_routes(loaded_text) == outline_registry_routes(update.text)
 

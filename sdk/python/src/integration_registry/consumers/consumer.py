@@ -63,7 +63,7 @@ class Consumer:
         function that opens a connection or a Session.
         """
         with explain_missing_client("confluent-kafka>=2.3,<3"):
-            from ..loops.kafka import KafkaListener
+            from ..loops.kafka import KafkaListener  # noqa: PLC0415
 
         listener = KafkaListener(settings, self.group, self._subscriptions, is_new_group=self._is_new_group)
         self._run([listener], database, handler)
@@ -71,14 +71,14 @@ class Consumer:
     def run_rabbitmq(self, url: Any, database: Any, handler: Handler) -> None:
         """Do the same with RabbitMQ's URL, or with pika's ConnectionParameters. Each queue gets a thread."""
         with explain_missing_client("pika>=1.5.1,<2"):
-            from ..loops.rabbitmq import QueueListener
+            from ..loops.rabbitmq import QueueListener  # noqa: PLC0415
 
         self._run([QueueListener(url, subscription) for subscription in self._subscriptions], database, handler)
 
     def run_redis(self, url: str, database: Any, handler: Handler, *, member: str) -> None:
         """Do the same with Redis Streams. Each process needs its own `member`, and keeps it after a restart."""
         with explain_missing_client("redis>=5,<9"):
-            from ..loops.redis_streams import StreamListener
+            from ..loops.redis_streams import StreamListener  # noqa: PLC0415
 
         listeners = [StreamListener(url, self.group, member, subscription) for subscription in self._subscriptions]
         self._run(listeners, database, handler)

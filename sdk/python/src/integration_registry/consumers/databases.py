@@ -6,6 +6,8 @@ from typing import Any
 
 from .for_drivers import AsyncDriverTransaction, DriverTransaction
 from .transactions import AsyncTransaction, Transaction
+lazy from .for_django import DjangoTransaction
+lazy from .for_sqlalchemy import AsyncSessionTransaction, SessionTransaction
 
 _KINDS = {
     ("django", "ConnectionProxy"): "django",
@@ -23,12 +25,8 @@ def create_transaction(database: Any) -> Transaction:
         case "driver":
             return DriverTransaction(database)
         case "django":
-            from .for_django import DjangoTransaction
-
             return DjangoTransaction(database)
         case "session":
-            from .for_sqlalchemy import SessionTransaction
-
             return SessionTransaction(_unwrap_scope(database))
     raise TypeError(
         f"{type(database).__name__} is not supported: pass Django's connection, a Session of SQLAlchemy, "
@@ -41,8 +39,6 @@ def create_async_transaction(database: Any) -> AsyncTransaction:
         case "async driver":
             return AsyncDriverTransaction(database)
         case "async session":
-            from .for_sqlalchemy import AsyncSessionTransaction
-
             return AsyncSessionTransaction(_unwrap_scope(database))
     raise TypeError(
         f"{type(database).__name__} is not supported: pass an AsyncSession of SQLAlchemy or an AsyncConnection of "

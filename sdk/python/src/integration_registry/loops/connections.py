@@ -5,6 +5,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
+lazy from django.db import connections
+
 from ..claims import schema
 from ..consumers.databases import create_transaction, is_django_connection, is_driver_connection
 from ..consumers.outages import is_outage
@@ -76,8 +78,6 @@ class Database:
 
 def _find_opener(database: Any) -> Callable[[], Any]:
     if is_django_connection(database):
-        from django.db import connections
-
         alias = database.alias
         return lambda: connections[alias]
     if not callable(database) or is_driver_connection(database):
