@@ -37,11 +37,11 @@ VISITS = 100
 Figures = dict[str, float]
 
 
-def check_out(folder: Path) -> Path:
+def check_out(folder: Path, commit: str = "HEAD") -> Path:
     """Return a checkout with its own packages and this one's servers. As after a download, nothing is compiled yet."""
     folder.mkdir()
-    subprocess.run(["tar", "x"], input=subprocess.check_output(["git", "archive", "HEAD"]), cwd=folder, check=True)
-    subprocess.run([sys.executable, "-c", INSTALL], cwd=folder, stdout=sys.stderr, check=True)
+    subprocess.run(["tar", "x"], input=subprocess.check_output(["git", "archive", commit]), cwd=folder, check=True)
+    subprocess.run([sys.executable, "-B", "-c", INSTALL], cwd=folder, stdout=sys.stderr, check=True)
     servers = ensure_programs().parent
     ensure_prometheus(VENV / "prometheus")
     shutil.copytree(servers, folder / ".venv" / "servers", symlinks=True)
@@ -50,11 +50,12 @@ def check_out(folder: Path) -> Path:
 
 
 @contextmanager
-def run_demo(code: Path) -> Iterator[Process]:
+def run_demo(code: Path, **variables: str) -> Iterator[Process]:
     """Run what `make run` runs after the downloads, and wait for the sign-in page."""
     port = find_free_port()
-    command = [find_python(code), "-m", "server.supervise"]
-    environment = {"PATH": os.environ["PATH"], "PORT": str(port)}
+    command = [find_python(code), "manage.py", "up"]
+    environment = {"PATH": os.environ["PATH"], "PORT": str(port), **variables}
+    (code / "demo.log").unlink(missing_ok=True)
     supervisor = spawn(command, log=code / "demo.log", exit_signal=signal.SIGTERM, env=environment, cwd=code)
     try:
         wait_for(port, "/sign-in/", seconds=600)
