@@ -45,7 +45,12 @@ class Fleet:
             is_chosen = hash_instance_name(name) in served.get("rollout", {}).get("instances", ())
             totals.update({"calls": 100} | (with_new_version if is_chosen else {}))
             version = served["rollout"] if is_chosen else served
-            counters = {"payments-api": Counters(totals["calls"], totals["failures"], rejected=totals["rejected"])}
+            succeeded = totals["calls"] - totals["failures"] - totals["declined"]
+            counters = {
+                "payments-api": Counters(
+                    totals["calls"], totals["failures"], rejected=totals["rejected"], succeeded=succeeded
+                )
+            }
             self.report(name, IntegrationReport(served["release"], version["content_hash"], counters=counters), at)
 
     def report(self, name: str, reported: IntegrationReport, at: datetime | None = None) -> None:

@@ -83,6 +83,10 @@ class CounterReport(Shape):
     """Calls stopped by a circuit breaker or a limit."""
     timeouts: Total = 0
     """Attempts that timed out."""
+    succeeded: Total | None = None
+    """Calls whose last answer was a success, such as 2xx or 3xx. Without it, each call counts as one that isn't among
+    `failures`, `refused` or `not_found`.
+    """
     refused: Total | None = None
     """Calls whose last answer was 401, 403 or 429. Only for registries that return `accepts_refused`."""
     not_found: Total | None = None

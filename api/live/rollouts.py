@@ -92,13 +92,18 @@ def _serialize_rollout(row: Rollout) -> shapes.Rollout:
         release=row.release.number,
         state=Rollout.State(row.state).value,
         new=shapes.RolloutGroup(
-            revision=row.revision.version, instances=row.chosen_instances, calls=row.new.total, errors=row.new.errors
+            revision=row.revision.version,
+            instances=row.chosen_instances,
+            calls=row.new.calls,
+            errors=row.new.failed,
+            succeeded=row.new.succeeded,
         ),
         previous=shapes.RolloutGroup(
             revision=row.release.revision.version,
             instances=row.other_instances,
-            calls=row.old.total,
-            errors=row.old.errors,
+            calls=row.old.calls,
+            errors=row.old.failed,
+            succeeded=row.old.succeeded,
         ),
         reason=row.release.reason,
         started_by=row.started_by.username,

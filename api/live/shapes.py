@@ -563,6 +563,8 @@ class RolloutGroup(Shape):
     """Their attempts, including rejected ones."""
     errors: int
     """The attempts that failed, or that a circuit breaker or a rate limit rejected."""
+    succeeded: int
+    """The calls that got a success, such as 2xx or 3xx."""
 
 
 class Rollout(Shape):

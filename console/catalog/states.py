@@ -17,7 +17,7 @@ from registry.services.monitoring import outages
 from registry.services.monitoring.promises.condition import Condition
 from registry.services.monitoring.promises.promise import Kind
 from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
-from registry.telemetry.current import Reading
+from registry.telemetry.current import Proof, Reading
 
 LEVEL_MARKS = {"bad": "broken", "warn": "attention", "good": "met", "unknown": "unknown", "planned": "unset"}
 """The mark of each level, the most urgent first."""
@@ -177,7 +177,7 @@ class States:
 
 def _describe_calls(readings: list[Reading]) -> State:
     """Describe calls that are no problem."""
-    if not all(reading.has_good_calls for reading in readings):
+    if not all(reading.proof == Proof.WORKS for reading in readings):
         return State("unknown", "Not all calls succeed")
     return State("good", "Works" if all(reading.works for reading in readings) else "No errors")
 

@@ -130,6 +130,8 @@ def _count_failures(reading: Reading | None, record: DesignRecord, *, names_cont
         details.append(f"{reading.rejected:,} blocked")
     if reading.not_found:
         details.append(f"{reading.not_found:,} got 404")
+    if reading.declined:
+        details.append(f"{reading.declined:,} declined")
     if reading.refused is None and reading.calls >= FEW_CALLS:
         details.append("refusals not known")
     mark = ""

@@ -24,11 +24,12 @@ class Addition(NamedTuple):
     elapsed_s: float
     refused: int | None
     not_found: int | None
+    declined: int | None
     credential_failures: int
 
     @property
     def is_empty(self) -> bool:
-        if self.refused or self.not_found or self.credential_failures:
+        if self.refused or self.not_found or self.declined or self.credential_failures:
             return False
         return not (
             any(self.growth) or any(self.whole_growth) or (self.whole_calls and self.whole_calls.longest_open_ms)
@@ -52,15 +53,16 @@ def advance_totals(
     """Return the totals to store for a process, and what they add to those `before`."""
     totals = merge_totals(counters, before)
     growth = compute_growth(before, totals, is_fresh=is_fresh)
-    for key in ("whole", "refused", "not_found", "own_timeout_hit_s", "timed_out"):
+    for key in ("whole", "refused", "not_found", "declined", "own_timeout_hit_s", "timed_out"):
         if key in before:
             totals[key] = before[key]
     refused = _advance_answers("refused", counters, before, totals, is_fresh=is_fresh)
     not_found = _advance_answers("not_found", counters, before, totals, is_fresh=is_fresh)
+    declined = _advance_answers("declined", counters, before, totals, is_fresh=is_fresh)
     credential_failures = totals.get("credential_failures", 0) - before.get("credential_failures", 0)
     whole_calls = counters.whole_calls
     if whole_calls is None or "has_impossible_durations" in totals:
-        return totals, Addition(growth, [], None, elapsed_s, refused, not_found, credential_failures)
+        return totals, Addition(growth, [], None, elapsed_s, refused, not_found, declined, credential_failures)
     reported = [
         counters.calls,
         whole_calls.rescued,
@@ -74,7 +76,7 @@ def advance_totals(
     whole_growth = list(map(sub, totals["whole"], old, strict=False))
     if whole_calls.own_timeout_ms:
         totals["own_timeout_ms"] = whole_calls.own_timeout_ms
-    addition = Addition(growth, whole_growth, whole_calls, elapsed_s, refused, not_found, credential_failures)
+    addition = Addition(growth, whole_growth, whole_calls, elapsed_s, refused, not_found, declined, credential_failures)
     _note_timeouts(totals, addition, int(now.timestamp()))
     return totals, addition
 
@@ -121,6 +123,7 @@ def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
     return {
         "refused": _add_counted([addition.refused for addition in additions]),
         "not_found": _add_counted([addition.not_found for addition in additions]),
+        "declined": _add_counted([addition.declined for addition in additions]),
         "credential_failures": sum(addition.credential_failures for addition in additions),
         **dict(zip(TOTALS, sums, strict=False)),
         **dict(zip(_WHOLE_COUNTS, whole_sums, strict=False)),

@@ -15,7 +15,6 @@ from .reports import (
     COUNTERS,
     SILENT_RETENTION,
     Breaker,
-    Growth,
     IntegrationReport,
     Report,
     ShareRequest,
@@ -115,9 +114,11 @@ _SAVE_REPORTS = """
             FROM jsonb_each(EXCLUDED.breakers), jsonb_extract_path(registry_instancereport.breakers, key) before
         ) ELSE EXCLUDED.breakers END
 """
+_ROLLOUT_COUNTS = ("new_calls", "new_errors", "new_declined", "old_calls", "old_errors", "old_declined")
 _COUNT_IN_ROLLOUT = """
     UPDATE registry_rollout SET new_calls = new_calls + %(new_calls)s, new_errors = new_errors + %(new_errors)s,
-        old_calls = old_calls + %(old_calls)s, old_errors = old_errors + %(old_errors)s
+        old_calls = old_calls + %(old_calls)s, old_errors = old_errors + %(old_errors)s,
+        new_declined = new_declined + %(new_declined)s, old_declined = old_declined + %(old_declined)s
     WHERE id = %(id)s AND state = 'running'
 """
 
@@ -187,7 +188,7 @@ class Batch:
                     calls, failures, _, rejected, *_ = growth
                     last_calls[contract] = (calls + rejected, min(failures, calls) + rejected)
                 if place.rollout_id and place.rollout_release == reported.release == previous.release:
-                    self._count_in_rollout(place, reported, growth)
+                    self._count_in_rollout(place, reported, addition)
         # A contract whose limits are no longer shared keeps its totals, in case they are shared again.
         shares = {contract: use | {"share_ppm": None} for contract, use in previous.shares.items()}
         for contract, request in reported.shares.items():
@@ -213,13 +214,15 @@ class Batch:
         if request.share_ppm is not None:
             self.claims[key][report.process] = Claim(replace(request, is_last=True), 0, 0, 0)
 
-    def _count_in_rollout(self, place: ReportTarget, reported: IntegrationReport, growth: Growth) -> None:
+    def _count_in_rollout(self, place: ReportTarget, reported: IntegrationReport, addition: Addition) -> None:
         """Add the calls between two reports of the same release to the version that the instance uses."""
         assert place.rollout_id
         group = "new" if reported.content_hash == place.rollout_hash else "old"
-        counts = dict(zip(COUNTERS, growth, strict=False))
+        counts = dict(zip(COUNTERS, addition.growth, strict=False))
         self.rollouts[place.rollout_id][f"{group}_calls"] += counts["calls"] + counts["rejected"]
         self.rollouts[place.rollout_id][f"{group}_errors"] += counts["failures"] + counts["rejected"]
+        for count in (addition.refused, addition.not_found, addition.declined):
+            self.rollouts[place.rollout_id][f"{group}_declined"] += count or 0
 
 
 def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interval_s: int) -> list[Allotments]:
@@ -237,7 +240,7 @@ def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interva
             batch.add(report, slug, instance_id, place, previous_reports[instance_id])
     cursor.execute(_SAVE_REPORTS, {"now": now, "rows": _encode(batch.rows)})
     for rollout_id, counts in sorted(batch.rollouts.items()):
-        increments = {name: counts[name] for name in ("new_calls", "new_errors", "old_calls", "old_errors")}
+        increments = {name: counts[name] for name in _ROLLOUT_COUNTS}
         cursor.execute(_COUNT_IN_ROLLOUT, {"id": rollout_id, **increments})
     reporters = [
         unserved_store.Reporter(report, instance_id, *places[report.system, report.environment, ""][:2])

@@ -79,6 +79,14 @@ class Counters:
     """The failures that weren't sent, because the service couldn't get its credentials. None if not reported."""
     not_found: int | None = None
     """Calls answered with 404. None if the SDK doesn't count them."""
+    succeeded: int | None = None
+
+    @property
+    def declined(self) -> int | None:
+        """The calls that no other counter has. None if the SDK doesn't count successes."""
+        if self.succeeded is None:
+            return None
+        return max(0, self.calls - self.succeeded - self.failures - (self.refused or 0) - (self.not_found or 0))
 
     @property
     def has_impossible_durations(self) -> bool:

@@ -15,7 +15,7 @@ COLUMNS = """environment_id bigint, contract text, calls bigint, failures bigint
     timeouts bigint, refused bigint, attempts bigint, failed_attempts bigint, latency bigint[], older_latency bigint[],
     whole_calls bigint, rescued bigint, cancelled bigint, success_latency bigint[], failure_latency bigint[],
     slowest_success_ms bigint, longest_open_ms bigint, own_timeout_ms bigint, recent bigint, minutes integer,
-    credential_failures bigint, not_found bigint"""
+    credential_failures bigint, not_found bigint, declined bigint"""
 _MINUTE_ATTEMPTS = """EXCLUDED.last_minute_attempts
     + CASE WHEN EXCLUDED.last_minute > stored.last_minute THEN 0 ELSE stored.last_minute_attempts END"""
 
@@ -60,14 +60,15 @@ def build_day_statement(table: str, owner_columns: str) -> str:
 
 
 _ROWS = f"jsonb_to_recordset(%(rows)s::jsonb) AS grown (integration_id bigint, {COLUMNS})"
-_OPTIONAL_COUNTERS = "refused, not_found, credential_failures"
+_OPTIONAL_COUNTERS = "refused, not_found, declined, credential_failures"
 _MINUTE_COLUMNS = f"integration_id, environment_id, contract, {', '.join(COUNTERS)}, {_OPTIONAL_COUNTERS}"
 _ADD_TO_MINUTE = f"""
     INSERT INTO registry_trafficminute AS stored ({_MINUTE_COLUMNS}, minute)
     SELECT {_MINUTE_COLUMNS}, %(minute)s FROM {_ROWS}
     WHERE greatest({", ".join(TOTALS)}, {_OPTIONAL_COUNTERS}) > 0
     ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET
-        {_add_counts(*COUNTERS, "credential_failures")}, {_add_optional("refused")}, {_add_optional("not_found")}
+        {_add_counts(*COUNTERS, "credential_failures")},
+        {_add_optional("refused")}, {_add_optional("not_found")}, {_add_optional("declined")}
 """  # noqa: S608
 _TOTAL_COLUMNS = f"integration_id, environment_id, contract, {', '.join(TOTALS)}, refused, latency"
 # Only contracts of a released design have a total, so that a service with invented names can't create any number of

@@ -1,7 +1,7 @@
 """The one current reading of a contract in an environment, and its words. Every page and check uses it (ADR 69)."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, fields, replace
 from datetime import UTC, datetime
 from enum import StrEnum
 from typing import Any
@@ -24,6 +24,14 @@ FEW_CALLS = 50
 JUST_VANISHED_S = 3_600
 LONG_WAIT_MS = 200
 SDK = "SDK reports"
+
+
+class Proof(StrEnum):
+    """Whether calls work."""
+
+    WORKS = "works"
+    FAILS = "fails"
+    NOT_PROVEN = "not_proven"
 
 
 class Doubt(StrEnum):
@@ -59,8 +67,8 @@ def are_refused(refused: int, calls: int) -> bool:
     return refused >= max(MIN_EVIDENCE, REFUSED_SHARE * calls)
 
 
-def are_not_found(not_found: int, calls: int) -> bool:
-    return not_found >= max(MIN_FAILURES, calls)
+def lack_successes(succeeded: int, answered: int) -> bool:
+    return succeeded <= 0 and answered >= MIN_FAILURES
 
 
 @dataclass(slots=True)
@@ -98,12 +106,22 @@ class Reading:
     """Whether that is nearly all of the latest calls."""
     not_found: int | None = None
     """The calls answered with 404, which are not among the failed ones. None if nothing counts them."""
-    is_not_found: bool = False
-    """Whether that is all of the latest calls. Some are usual, such as lookups of what may not exist."""
+    declined: int | None = None
+    """The other calls that neither failed nor succeeded, such as those with 400. None if nothing counts successes."""
+    lacks_successes: bool = False
+    """Whether none of the latest calls succeeded. Some misses are usual, such as lookups of what may not exist."""
     credential_failures: int = 0
     """The failed calls that weren't sent, because the caller couldn't get its own credentials."""
     signed_percent: float | None = None
     """The error rate of the served version. Only loaded while calls fail."""
+
+    @classmethod
+    def parse(cls, stored: Mapping[str, Any]) -> Reading:
+        """Read what `serialize` returned, also in another release."""
+        return cls(**{name: stored[name] for name in stored.keys() & _DEFAULTS.keys()})
+
+    def serialize(self) -> dict[str, Any]:
+        return {name: getattr(self, name) for name, default in _DEFAULTS.items() if getattr(self, name) != default}
 
     def exceeds(self, allowed_percent: float) -> bool:
         return self.has_enough_failures and 100 * self.share > allowed_percent
@@ -123,6 +141,19 @@ class Reading:
     @property
     def share(self) -> float:
         return self.failed / self.calls if self.calls else 0
+
+    @property
+    def succeeded(self) -> int:
+        """Where successes aren't counted, this is every call that is not known to be something else."""
+        return max(0, self.calls - self.failed - (self.refused or 0) - (self.not_found or 0) - (self.declined or 0))
+
+    @property
+    def error_percent(self) -> float:
+        return 100 * self.failed / self.calls if self.calls else 0
+
+    @property
+    def success_percent(self) -> float:
+        return 100 * self.succeeded / self.calls if self.calls else 0
 
     @property
     def calls_per_minute(self) -> float:
@@ -165,17 +196,19 @@ class Reading:
         return 100 * self.share > self.signed_percent
 
     @property
-    def has_good_calls(self) -> bool:
-        """Whether all that is counted speaks for them. Two failures in three calls are no problem, but no proof."""
-        if self.doubt or self.has_broken_calls or self.has_too_high_share or self.is_not_found:
-            return False
-        refused, not_found = self.refused or 0, self.not_found or 0
-        return self.calls > self.failed + refused + not_found and not is_failing_share(refused, self.calls)
+    def proof(self) -> Proof:
+        """Whether the calls work, which needs successes. Two failures in three calls are no problem, but no proof."""
+        if self.has_broken_calls or self.lacks_successes or (self.has_too_high_share and self.has_enough_failures):
+            return Proof.FAILS
+        if self.doubt or self.has_too_high_share or is_failing_share(self.refused or 0, self.calls):
+            return Proof.NOT_PROVEN
+        return Proof.WORKS if self.succeeded else Proof.NOT_PROVEN
 
     @property
     def works(self) -> bool:
-        """Without counts of 401 and 404, a provider that has lost its route looks like one that works."""
-        return self.has_good_calls and self.refused is not None and self.not_found is not None
+        """For pages. If only failures are counted, a provider that has lost its route looks like one that works."""
+        has_statuses = self.declined is not None or (self.refused is not None and self.not_found is not None)
+        return self.proof == Proof.WORKS and has_statuses
 
     @property
     def is_failing(self) -> bool:
@@ -193,7 +226,7 @@ class Reading:
 
     @property
     def rank(self) -> tuple[bool, bool, bool, bool, int]:
-        return self.is_broken, self.is_failing, self.is_not_found, not self.is_known, self.failed
+        return self.is_broken, self.is_failing, self.lacks_successes, not self.is_known, self.failed
 
     @property
     def reason(self) -> str:
@@ -219,8 +252,8 @@ class Reading:
             return "Not reached"
         if self.is_refused:
             return "Calls refused"
-        if self.is_not_found:
-            return "Calls not found"
+        if self.lacks_successes:
+            return "Calls declined" if self.declined else "Calls not found"
         if self.lacks_credentials:
             return "No credentials"
         if self.open_breakers and not self.has_many_failures:
@@ -233,7 +266,9 @@ class Reading:
     def sentence(self) -> str:
         if self.is_refused:
             return f"{self.refused:,} of {format_count(self.calls, 'call')} were refused"
-        if self.is_not_found:
+        if self.lacks_successes and (self.declined or self.refused):
+            return f"{self.calls - self.succeeded:,} of {format_count(self.calls, 'call')} didn't succeed"
+        if self.lacks_successes:
             return f"{self.not_found:,} of {format_count(self.calls, 'call')} got 404"
         if not self.is_known:
             return "It isn't known how many calls failed"
@@ -267,8 +302,8 @@ class Reading:
         return self.doubt not in ("", Doubt.SAMPLED)
 
     def drop_counts(self, doubt: Doubt) -> Reading:
-        counts: dict[str, Any] = {"calls": 0, "failed": 0, "refused": None, "not_found": None}
-        return replace(self, **counts, is_refused=False, is_not_found=False, doubt=doubt)
+        counts: dict[str, Any] = {"calls": 0, "failed": 0, "refused": None, "not_found": None, "declined": None}
+        return replace(self, **counts, is_refused=False, lacks_successes=False, doubt=doubt)
 
     def find_timeout(self, timeouts_ms: Mapping[str, int]) -> str:
         """Return the name of the timeout that fits the observed wait, or ""."""
@@ -298,6 +333,9 @@ class Reading:
         return f"The caller's {'breaker rejects' if self.open_breakers else 'breaker or limits reject'} the calls."
 
 
+_DEFAULTS = {field.name: field.default for field in fields(Reading)}
+
+
 def choose_source(reported: Reading, observed: Reading | None, retries: int) -> Reading:
     """Choose between SDKs and telemetry, for the current reading and the history. Telemetry counts retries as calls."""
     if observed is None:
@@ -325,7 +363,8 @@ def add_up(readings: Sequence[Reading]) -> Reading:
         credential_failures=sum(reading.credential_failures for reading in readings),
         refused=sum(reading.refused or 0 for reading in readings) or worst.refused,
         not_found=sum(reading.not_found or 0 for reading in readings) or worst.not_found,
-        is_not_found=worst.is_not_found and all(reading.is_not_found for reading in readings if reading.calls),
+        declined=sum(reading.declined or 0 for reading in readings) or worst.declined,
+        lacks_successes=worst.lacks_successes and all(reading.lacks_successes for reading in readings if reading.calls),
         doubt=worst.doubt or max(reading.doubt for reading in readings),
         open_breakers=sum(reading.open_breakers for reading in readings),
         breakers=sum(reading.breakers for reading in readings),

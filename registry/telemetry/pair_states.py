@@ -29,10 +29,11 @@ class PairState(NamedTuple):
     shares_nameless_method: bool = False
     refused: int | None = None
     not_found: int | None = None
+    declined: int | None = None
 
     def to_reading(self) -> Reading:
         reading = Reading(self.ends_s - WINDOW_S, *self[:9])
-        reading.refused, reading.not_found = self.refused, self.not_found
+        reading.refused, reading.not_found, reading.declined = self.refused, self.not_found, self.declined
         return reading
 
     def is_current(self, now_s: float) -> bool:
@@ -78,6 +79,7 @@ def advance(before: PairState, pair: PairReading, now_s: float, seconds: float) 
         pair.shares_nameless_method,
         round((window.refused + window.denied) * WINDOW_S) if window.has_statuses else None,
         round(window.not_found * WINDOW_S) if window.has_statuses else None,
+        round(window.declined * WINDOW_S) or None,
     )
 
 

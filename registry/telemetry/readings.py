@@ -41,6 +41,7 @@ class Rates:
     """As too many."""
     denied: float = 0
     not_found: float = 0
+    declined: float = 0
     has_statuses: bool = False
     unknown: float = 0
     failures: list[Failure] = field(default_factory=list)
@@ -130,6 +131,8 @@ class SourceReading:
                 rates.denied += rate
             elif outcome == "not_found":
                 rates.not_found += rate
+            elif outcome == "declined":
+                rates.declined += rate
             elif outcome == "unknown":
                 rates.unknown += rate
             elif outcome != "good":

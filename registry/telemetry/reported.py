@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import NamedTuple
 
-from .current import FEW_CALLS, MIN_FAILURES, SDK, WINDOW_S, Reading, are_not_found, are_refused, is_failing_share
+from .current import FEW_CALLS, MIN_FAILURES, SDK, WINDOW_S, Reading, are_refused, is_failing_share, lack_successes
 
 
 class Minute(NamedTuple):
@@ -17,6 +17,7 @@ class Minute(NamedTuple):
     refused: int | None = None
     credential_failures: int = 0
     not_found: int | None = None
+    declined: int | None = None
 
     @property
     def attempted(self) -> int:
@@ -25,6 +26,10 @@ class Minute(NamedTuple):
     @property
     def failed(self) -> int:
         return min(self.failures, self.calls) + self.rejected
+
+    @property
+    def succeeded(self) -> int:
+        return self.calls - self.failures - (self.refused or 0) - (self.not_found or 0) - (self.declined or 0)
 
     @property
     def unsent(self) -> int:
@@ -38,10 +43,13 @@ class Minute(NamedTuple):
 
 def add_minutes(minutes: Sequence[Minute]) -> Minute:
     """Return the sums of the counters of at least one minute."""
-    starts, *counters, refused, credential_failures, not_found = zip(*minutes, strict=True)
+    starts, *counters, refused, credential_failures, not_found, declined = zip(*minutes, strict=True)
     total = Minute(min(starts), *map(sum, counters))
     return total._replace(
-        refused=_add_counted(refused), credential_failures=sum(credential_failures), not_found=_add_counted(not_found)
+        refused=_add_counted(refused),
+        credential_failures=sum(credential_failures),
+        not_found=_add_counted(not_found),
+        declined=_add_counted(declined),
     )
 
 
@@ -57,8 +65,9 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
     reading.cause = _find_cause(minutes)
     reading.refused = _add_counted([minute.refused for minute in minutes])
     reading.not_found = _add_counted([minute.not_found for minute in minutes])
+    reading.declined = _add_counted([minute.declined for minute in minutes])
     reading.is_refused = not reading.is_broken and _are_latest_refused(minutes)
-    reading.is_not_found = not reading.is_failing and _are_latest_not_found(minutes)
+    reading.lacks_successes = not reading.is_broken and _do_latest_lack_successes(minutes)
     return reading
 
 
@@ -124,12 +133,12 @@ def _are_latest_refused(minutes: Sequence[Minute]) -> bool:
     return are_refused(latest.refused or 0, latest.calls)
 
 
-def _are_latest_not_found(minutes: Sequence[Minute]) -> bool:
-    """A few in a row are usual for lookups, so this takes more calls."""
-    if not any(minute.not_found for minute in minutes):
+def _do_latest_lack_successes(minutes: Sequence[Minute]) -> bool:
+    """A few misses in a row are usual for lookups, so this takes more calls."""
+    if not any(minute.not_found or minute.declined for minute in minutes):
         return False
     latest = _add_latest(minutes, FEW_CALLS)
-    return are_not_found(latest.not_found or 0, latest.calls - latest.failures)
+    return lack_successes(latest.succeeded, latest.calls - latest.failures)
 
 
 def has_recent_success(minutes: Sequence[Minute], reported_s: float) -> bool:

@@ -48,6 +48,8 @@ TRAFFIC = {
     "all refused": {"calls": 200, "refused": 200},
     "half not found": {"calls": 200, "not_found": 100},
     "all not found": {"calls": 200, "not_found": 200},
+    "all declined": {"calls": 200, "declined": 200},
+    "most declined": {"calls": 200, "declined": 180},
     "silent": {},
 }
 STEPS = {"recover": 8, "open_breaker": 1, "fire_alert": 1, "fail_check": 1, "miss_check": 1}
@@ -77,7 +79,12 @@ class Place:
     def call_state(self):
         if self.traffic == "3 % fail":
             return "attention" if self.signed_percent == 1 else "good"
-        states = {"15 % fail": "broken", "all refused": "broken", "all not found": "attention"}
+        states = {
+            "15 % fail": "broken",
+            "all refused": "broken",
+            "all not found": "attention",
+            "all declined": "attention",
+        }
         states |= dict.fromkeys(("2 of 3 fail", "half refused", "silent"), "unproven")
         return states.get(self.traffic, "good")
 
@@ -181,6 +188,9 @@ class Story:
         place.totals.update(TRAFFIC[place.traffic])
         breaker = {"state": "open" if place.is_breaker_open else "closed", "since": self.now.isoformat()}
         counters = {name: place.totals[name] for name in names}
+        if "not_found" in names:
+            others = sum(place.totals[name] for name in ("failures", "refused", "not_found", "declined"))
+            counters["succeeded"] = place.totals["calls"] - others
         self.send(slug, {SLUG: {"release": 1, "counters": {CONTRACT: counters}, "breakers": {CONTRACT: breaker}}})
 
     def send(self, slug, integrations):

@@ -8,18 +8,20 @@ from functools import cached_property
 Condition = Mapping[str, str]
 """A pattern for each of some labels. A missing label is empty."""
 
+FAILURES = ("cut_off", "unanswered", "error")
 _GRPC_ERRORS = "(?i)2|12|13|15|UNKNOWN|UNIMPLEMENTED|INTERNAL|DATA_?LOSS"
-_GRPC_ANSWERS = (
-    "(?i)0|1|3|5|6|7|9|10|11|16|OK|CANCELL?ED|INVALID_?ARGUMENT|NOT_?FOUND|ALREADY_?EXISTS|PERMISSION_?DENIED"
-    "|FAILED_?PRECONDITION|ABORTED|OUT_?OF_?RANGE|UNAUTHENTICATED"
+_GRPC_SUCCESS = "(?i)0|OK"
+_GRPC_DECLINED = (
+    "(?i)1|3|6|9|10|11|CANCELL?ED|INVALID_?ARGUMENT|ALREADY_?EXISTS|FAILED_?PRECONDITION|ABORTED|OUT_?OF_?RANGE"
 )
-"""As with HTTP's 4xx, the provider works if it turns a wrong request down."""
+"""As with HTTP's 4xx, it is no failure if the provider turns a wrong request down, and no success."""
 _GRPC_DEADLINE = "(?i)4|DEADLINE_?EXCEEDED"
 _GRPC_UNAVAILABLE = "(?i)14|UNAVAILABLE"
 _GRPC_REFUSAL = "(?i)8|RESOURCE_?EXHAUSTED"
 _GRPC_DENIAL = "(?i)7|16|PERMISSION_?DENIED|UNAUTHENTICATED"
 _GRPC_NOT_FOUND = "(?i)5|NOT_?FOUND"
-_HTTP_ANSWERS = "[1-4][0-9][0-9]"
+_HTTP_SUCCESS = "[1-3][0-9][0-9]"
+_HTTP_DECLINED = "4[0-9][0-9]"
 _TIMEOUT = "(?i).*(time.?d?.?out|deadline).*|23"
 """Node.js writes 23, the code of its TimeoutError."""
 
@@ -34,6 +36,7 @@ class Outcomes:
     refused: tuple[Condition, ...] = ()
     denied: tuple[Condition, ...] = ()
     not_found: tuple[Condition, ...] = ()
+    declined: tuple[Condition, ...] = ()
     good: tuple[Condition, ...] = ({},)
     answered: str = ""
     """Matchers that leave out the calls without an answer. On many buckets, `unless` would be much slower."""
@@ -54,7 +57,7 @@ class Outcomes:
         return "unknown", ""
 
     def _list_conditions(self) -> Iterator[tuple[str, Condition]]:
-        for outcome in ("cut_off", "unanswered", "error", "refused", "denied", "not_found", "good"):
+        for outcome in (*FAILURES, "refused", "denied", "not_found", "declined", "good"):
             for condition in getattr(self, outcome):
                 yield outcome, condition
 
@@ -72,7 +75,8 @@ def describe_http(status: str, error: str, unanswered: Condition) -> Outcomes:
         refused=({status: "429"},),
         denied=({status: "401|403"},),
         not_found=({status: "404"},),
-        good=({status: _HTTP_ANSWERS},),
+        declined=({status: _HTTP_DECLINED},),
+        good=({status: _HTTP_SUCCESS},),
         answered=f'{status}!~"{unanswered[status]}", {error}!~"{_TIMEOUT}"',
     )
 
@@ -90,7 +94,8 @@ def describe_grpc(*statuses: str) -> Outcomes:
         refused=match(_GRPC_REFUSAL),
         denied=match(_GRPC_DENIAL),
         not_found=match(_GRPC_NOT_FOUND),
-        good=match(_GRPC_ANSWERS),
+        declined=match(_GRPC_DECLINED),
+        good=match(_GRPC_SUCCESS),
         answered=", ".join(f'{status}!~"{_GRPC_DEADLINE}|{_GRPC_UNAVAILABLE}"' for status in statuses),
     )
 
@@ -104,6 +109,7 @@ def describe_istio(protocol: str) -> Outcomes:
         refused=({"response_code": "429"}, *grpc.refused),
         denied=({"response_code": "401|403"}, *grpc.denied),
         not_found=({"response_code": "404"}, *grpc.not_found),
-        good=grpc.good if protocol == "grpc" else ({"response_code": _HTTP_ANSWERS},),
+        declined=({"response_code": _HTTP_DECLINED}, *grpc.declined),
+        good=grpc.good if protocol == "grpc" else ({"response_code": _HTTP_SUCCESS},),
         answered=f'response_code!="0", response_flags!~".*(U[THFC]|DC).*", {grpc.answered}',
     )

@@ -6,7 +6,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import F, Q
 
-from registry.delivery.rollouts import Calls
+from registry.telemetry.current import Reading
 
 from ..accounts.people import Person
 from ..authoring.integrations import Integration
@@ -53,6 +53,9 @@ class Rollout(models.Model):
     new_errors = models.PositiveBigIntegerField(default=0)
     old_calls = models.PositiveBigIntegerField(default=0)
     old_errors = models.PositiveBigIntegerField(default=0)
+    new_declined = models.PositiveBigIntegerField(default=0, db_default=0)
+    old_declined = models.PositiveBigIntegerField(default=0, db_default=0)
+    """Both count all calls that neither failed nor succeeded."""
     source = models.CharField(max_length=200, blank=True, db_default="")
     """The telemetry that the calls are read from. Empty for the reports of SDKs."""
     confirmed_contracts = ArrayField(models.TextField(), default=list, db_default=[])
@@ -93,9 +96,9 @@ class Rollout(models.Model):
 
     # An attempt that started before the rollout and failed during it only counts as an error, hence the maximum.
     @property
-    def new(self) -> Calls:
-        return Calls(max(self.new_calls, self.new_errors), self.new_errors)
+    def new(self) -> Reading:
+        return Reading(calls=max(self.new_calls, self.new_errors), failed=self.new_errors, declined=self.new_declined)
 
     @property
-    def old(self) -> Calls:
-        return Calls(max(self.old_calls, self.old_errors), self.old_errors)
+    def old(self) -> Reading:
+        return Reading(calls=max(self.old_calls, self.old_errors), failed=self.old_errors, declined=self.old_declined)

@@ -41,7 +41,7 @@ _HEALTH = f"""
         'minutes', ARRAY(
             SELECT jsonb_build_array(
                 environment_id, contract, extract(epoch FROM minute),
-                calls, failures, rejected, timeouts, retries, refused, credential_failures, not_found)
+                calls, failures, rejected, timeouts, retries, refused, credential_failures, not_found, declined)
             FROM registry_trafficminute WHERE {_OWN_ROWS} AND minute >= asked.starts_at ORDER BY minute DESC),
         'reports', ARRAY(
             SELECT jsonb_build_array(
@@ -162,7 +162,7 @@ def _question(reading: Reading, observed: Reading | None, *, has_success: bool) 
 def _parse_observed(rows: list[Any]) -> dict[Place, Reading]:
     readings = {}
     for environment_id, contract, read_s, fields in rows:
-        reading = Reading(**fields)
+        reading = Reading.parse(fields)
         is_counted = reading.calls or reading.doubt != Doubt.SAMPLED
         if is_counted and read_s < timezone.now().timestamp() - WINDOW_S:
             reading = reading.drop_counts(Doubt.UNREAD)

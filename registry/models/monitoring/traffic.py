@@ -48,6 +48,11 @@ class TrafficMinute(models.Model):
     """The failures that weren't sent. An SDK may name their cause a report later, so they can exceed `failures`."""
     not_found = models.PositiveBigIntegerField(null=True)
     """Null if no instance counts the answer 404."""
+    declined = models.PositiveBigIntegerField(null=True)
+    """The calls that are nothing of these, and no successes. Null if no instance counts successes.
+
+    Unlike successes, these add up over instances of which only some count them.
+    """
 
     class Meta:
         constraints = (

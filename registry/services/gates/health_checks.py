@@ -25,7 +25,7 @@ from registry.services.monitoring.promises.situation import Situation, load_row
 from registry.services.monitoring.promises.testing import judge_check, name_check_problem
 from registry.services.monitoring.queue_states import QueueState
 from registry.services.server_readings import explain_unread, load_servers
-from registry.telemetry.current import SDK, Reading
+from registry.telemetry.current import SDK, Proof, Reading
 from registry.telemetry.reported import read_last_calls
 
 SECOND = timedelta(seconds=1)
@@ -150,7 +150,7 @@ def _check_calls(readings: list[Reading], revision: Revision, environment: Envir
         text = _describe_reading(reading, environment)
         if reading.doubt:
             return [Check("observed_errors", "not_checked", text)]
-        if reading.calls and not reading.has_good_calls:
+        if reading.calls and reading.proof != Proof.WORKS:
             return [Check("observed_errors", "not_checked", f"{text} Too few calls succeed to say that they work.")]
     total = Health(readings).total
     if total is None:

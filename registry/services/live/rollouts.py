@@ -10,7 +10,7 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.delivery.rollouts import compute_share, find_objection
+from registry.delivery.rollouts import compute_share
 from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
     Alert,
@@ -32,6 +32,7 @@ from registry.services.live.safeguard import CRITICAL, was_failing_before
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, DomainError
+from registry.telemetry.canaries import find_objection
 
 RANGES = {"percent": (1, 50), "minutes": (2, 1_440), "tolerance_percent": (0, 50)}
 OBSERVED_WITHIN = timedelta(minutes=3)

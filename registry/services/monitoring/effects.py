@@ -35,6 +35,8 @@ def describe_opening(release: Release, minutes: Sequence[Minute], *, is_open_eve
             return (
                 f"{effect} Of {_describe_calls(newest)}, {newest.failed:,} failed and {newest.refused:,} were refused."
             )
+        if newest.declined:
+            return f"{effect} Of {_describe_calls(newest)}, {max(newest.succeeded, 0):,} succeeded."
         errorless_count = newest.attempted - newest.failed
         if newest.not_found:
             return f"{effect} Of {_describe_calls(newest)}, {newest.failed:,} failed and {newest.not_found:,} got 404."

@@ -36,6 +36,7 @@ from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, REFUSED_SHAR
 from registry.telemetry.expired_timeouts import Timeout, describe_timeouts, find_timeouts
 
 MAX_INTEGRATIONS = 300
+_UNSUCCESSFUL = "coalesce(refused, 0) + coalesce(not_found, 0) + coalesce(declined, 0)"
 _SUSPECTS = f"""
     SELECT integration_id FROM (
         SELECT integration_id, environment_id, concern FROM registry_observedreading place WHERE concern <> ''
@@ -45,9 +46,11 @@ _SUSPECTS = f"""
             SELECT integration_id, environment_id, sum(failures + rejected) AS failed, sum(calls + rejected) AS calls,
                 sum(failures + rejected) >= greatest(%(failures)s, %(share)s * sum(calls + rejected))
                     OR bool_or(refused > 0 AND refused >= %(refused_share)s * calls) AS is_failing,
-                sum(not_found) >= %(failures)s AND bool_or(not_found >= greatest(1, calls - failures)) AS is_not_found
+                sum({_UNSUCCESSFUL}) >= %(failures)s
+                    AND bool_or({_UNSUCCESSFUL} >= greatest(1, calls - failures)) AS lacks_successes
             FROM registry_trafficminute WHERE minute >= %(starts_at)s GROUP BY integration_id, environment_id, contract
-        ) place WHERE is_failing OR is_not_found OR failed >= %(failures)s AND 100 * failed > {SIGNED_PERCENT} * calls
+        ) place WHERE is_failing OR lacks_successes
+            OR failed >= %(failures)s AND 100 * failed > {SIGNED_PERCENT} * calls
         UNION ALL
         SELECT integration_id, environment_id, 'failing' FROM registry_instancereport
         WHERE reported_at >= %(reported_since)s

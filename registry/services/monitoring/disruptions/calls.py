@@ -81,7 +81,7 @@ def _find_phase(reading: Reading) -> State:
     """Say what a reading means for the calm period. Webhooks depend on that, so the signed level doesn't count."""
     if reading.is_broken:
         return State.FAILING
-    if reading.doubt or reading.is_not_found:
+    if reading.doubt or reading.lacks_successes:
         return State.UNCLEAR
     if not reading.calls:
         return State.IDLE

@@ -2,7 +2,6 @@
 
 from collections import defaultdict
 from collections.abc import Mapping
-from dataclasses import asdict
 from typing import Any
 
 from registry.design.record.protocols import list_protocols
@@ -10,10 +9,9 @@ from registry.formats.monitoring.telemetry import BY_NAME, Selector, describe_so
 from registry.models import IndexedContract, Measurement, ObservedReading, TelemetryServer
 from registry.services.monitoring.observations.rows import upsert
 from registry.services.monitoring.observations.silence import PROTOCOLS
-from registry.telemetry.current import WINDOW_S, Doubt, Reading, add_up, are_not_found, are_refused
+from registry.telemetry.current import WINDOW_S, Doubt, Reading, add_up, are_refused, lack_successes
 from registry.telemetry.pair_states import PairState, read_pairs
 
-_DEFAULTS = asdict(Reading())
 Parts = Mapping[str, list[Selector]]
 
 
@@ -35,12 +33,12 @@ class ServerState:
         reading = add_up(present or readings)
         reading.source = describe_sources(parts)
         reading.is_refused = not reading.is_broken and are_refused(reading.refused or 0, reading.calls)
-        is_not_found = are_not_found(reading.not_found or 0, reading.calls - reading.failed)
-        reading.is_not_found = is_not_found and not reading.is_failing
+        has_no_success = lack_successes(reading.succeeded, reading.calls - reading.failed)
+        reading.lacks_successes = has_no_success and not reading.is_broken
         return reading
 
     def find_concern(self, reading: Reading) -> str:
-        if reading.is_failing or reading.is_not_found:
+        if reading.is_failing or reading.lacks_successes:
             return "failing"
         if reading.may_hide_outage(self.now_s):
             return "unknown"
@@ -95,11 +93,7 @@ def _build_rows(server: TelemetryServer) -> dict[tuple[int, str], dict[str, Any]
                 "environment_id": server.environment_id,
                 "contract": name,
                 "read_at": server.read_at,
-                "reading": {
-                    field: stated
-                    for field, default in _DEFAULTS.items()
-                    if (stated := getattr(reading, field)) != default
-                },
+                "reading": reading.serialize(),
                 "concern": state.find_concern(reading),
             }
     return rows

@@ -8,6 +8,7 @@ from datetime import datetime
 
 from django.db.models import F
 
+from registry.formats.monitoring.outcomes import FAILURES
 from registry.formats.monitoring.telemetry import INSTANCE_LABELS, Measure, Source
 from registry.models import InstanceReport, Measurement, Rollout, TelemetryServer
 from registry.models.live.instances import SILENT_AFTER
@@ -28,6 +29,8 @@ class InstanceCalls:
     report: InstanceReport
     calls: float = 0
     errors: float = 0
+    declined: float = 0
+    """The calls that neither failed nor succeeded."""
 
 
 def fetch_calls(
@@ -68,13 +71,16 @@ def _add_rates(
 ) -> None:
     reading = SourceReading(source.client_labels, source.server_labels)
     for labels, rate in client.query(source.build_query(measure, WINDOW, *INSTANCE_LABELS, *source.outcomes.labels)):
-        if source.outcomes.classify(labels)[0] == "unknown":
+        outcome, _ = source.outcomes.classify(labels)
+        if outcome == "unknown":
             continue
         integration_id = integration_ids.get(reading.find_names(labels), 0)
         keys = ((integration_id, _PORT.sub("", labels.get(label, ""))) for label in INSTANCE_LABELS)
         instance = next((instances[key] for key in keys if key in instances), None)
         if instance and 0 <= rate < float("inf"):
             setattr(instance, measure, getattr(instance, measure) + rate)
+            if measure == "calls" and outcome not in ("good", *FAILURES):
+                instance.declined += rate
 
 
 def store_calls(instances: list[InstanceCalls], environment_id: int, seconds: float, now: datetime) -> None:
@@ -91,6 +97,7 @@ def store_calls(instances: list[InstanceCalls], environment_id: int, seconds: fl
                 group = "new" if report.content_hash == rollout.revision.content_hash else "old"
                 counts[f"{group}_calls"] += instance.calls * counted_s
                 counts[f"{group}_errors"] += instance.errors * counted_s
+                counts[f"{group}_declined"] += instance.declined * counted_s
         if counts:
             rollouts.filter(pk=rollout.pk).update(
                 **{column: F(column) + round(count) for column, count in counts.items()}

@@ -12,7 +12,7 @@ from registry.models.monitoring.health import Health
 from registry.services.monitoring.promises.condition import Condition
 from registry.services.monitoring.promises.promise import Kind, Step
 from registry.support.page_paths import build_path
-from registry.telemetry.current import Reading
+from registry.telemetry.current import Proof, Reading
 
 
 def judge_contract(reading: Reading, path: str, now: datetime) -> Condition | None:
@@ -23,22 +23,29 @@ def judge_contract(reading: Reading, path: str, now: datetime) -> Condition | No
 
 
 def judge_calls(reading: Reading, path: str, now: datetime) -> Condition | None:
-    if reading.has_broken_calls:
-        return _build_condition(reading, path, Level.BROKEN, reading.reason)
-    if reading.is_not_found:
-        return _build_condition(reading, path, Level.ATTENTION, "Check the URL, and the provider's routes.")
-    if reading.has_too_high_share and reading.has_enough_failures:
-        detail = f"Counted {reading.period}."
-        if reading.signed_percent is not None:
-            detail += f" At most {reading.signed_percent:g} % are signed."
-        if reading.is_failing and reading.has_recovered:
-            detail += " The latest calls are better."
-        return _build_condition(reading, path, Level.ATTENTION, detail)
+    if reading.proof == Proof.FAILS:
+        level = Level.BROKEN if reading.has_broken_calls else Level.ATTENTION
+        return _build_condition(reading, path, level, _explain_failure(reading))
     if reading.may_hide_outage(now.timestamp()):
         condition = _build_condition(reading, path, Level.NOT_KNOWN, reading.reason)
         title = f"It isn't known whether calls of {reading.contract} work"
         return replace(condition, label="Health not known", title=title)
     return None
+
+
+def _explain_failure(reading: Reading) -> str:
+    if reading.has_broken_calls:
+        return reading.reason
+    if reading.lacks_successes and reading.declined:
+        return "The provider declines them, such as with 400. Check the requests and the URL."
+    if reading.lacks_successes:
+        return "Check the URL, and the provider's routes."
+    detail = f"Counted {reading.period}."
+    if reading.signed_percent is not None:
+        detail += f" At most {reading.signed_percent:g} % are signed."
+    if reading.is_failing and reading.has_recovered:
+        detail += " The latest calls are better."
+    return detail
 
 
 def _build_condition(reading: Reading, path: str, level: Level, detail: str) -> Condition:

@@ -97,7 +97,7 @@ def _find_failing_reading(name: str, level: Decimal, evidence: Evidence) -> Read
         return None
     allowed_percent = float(100 - level if name == "availability_percent" else level)
     for reading in evidence.readings:
-        if reading.is_refused or reading.is_not_found or reading.open_breakers:
+        if reading.is_refused or reading.lacks_successes or reading.open_breakers:
             return reading
         if reading.exceeds(allowed_percent) and (reading.is_broken or name == "error_rate_percent"):
             return reading

@@ -9,7 +9,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from api.live import shapes
-from registry.delivery.rollouts import Calls, hash_instance_name
+from registry.delivery.rollouts import hash_instance_name
 from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
@@ -38,7 +38,8 @@ def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> 
     assert served["rollout"]["contracts"]["payments-api"]["timeouts"]["total_ms"] == 9_000
     assert board.list_environment_statuses(fleet.integration)[-1].uptake.counts == {"on": 4}
     fleet.call(at=rollout.due_at, failures=1)
-    assert (watch_rollout(rollout), rollout.new, rollout.old) == ("running", Calls(200, 2), Calls(200, 0))
+    assert watch_rollout(rollout) == "running"
+    assert [(group.calls, group.failed) for group in (rollout.new, rollout.old)] == [(200, 2), (200, 0)]
     assert watch_rollout(rollout, is_due=True) == "completed"
     assert (fleet.read_served_settings()["revision"], "rollout" in fleet.read_served_settings()) == ("1.1", False)
     last, first = Event.objects.order_by("-id")[:2]
@@ -48,6 +49,7 @@ def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> 
 def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
     troubles: list[tuple[str, Any]] = [
         ("30 of 100", lambda: fleet.call(failures=30)),
+        ("0 of 100 calls succeeded", lambda: fleet.call(declined=100)),
         ("50 of 150", lambda: fleet.call(rejected=50)),
         (
             "too low",
