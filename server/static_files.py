@@ -41,6 +41,7 @@ def _is_used(path: str) -> bool:
 class Storage(CompressedManifestStaticFilesStorage):  # type: ignore[misc]
     """Also gives the imports of scripts their hashed names, so that a browser never mixes modules of two releases."""
 
-    patterns = (*CompressedManifestStaticFilesStorage.patterns, ("js/*.js", (_IMPORT,)))
+    # Django's pattern for the source maps of scripts would search the large libraries in each pass. None has a map.
+    patterns = (("*.css", dict(CompressedManifestStaticFilesStorage.patterns)["*.css"]), ("js/*.js", (_IMPORT,)))
     max_post_process_passes = 20
     """Hashing can take one pass for each level of the longest chain of imports."""
