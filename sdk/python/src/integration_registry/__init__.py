@@ -5,21 +5,21 @@ payments = registry.integration("orders-to-payments").http("payments-api")
 payments.post("payments", json={...})
 """
 
-from .calls import Verdict
-from .claims import schema
-from .consumers.answers import Answer
-from .consumers.consumer import Consumer
-from .consumers.messages import Message, TryLater, Unprocessable
-from .consumers.subscriptions import Subscription
-from .credentials import BearerToken, Credentials
-from .errors import CircuitOpen, LimitReached, NoSettings, OutOfTime, PolicyError
-from .offline import OfflineRegistry
-from .registry import Integration, Registry
-from .settings import Settings, Unusable
-from .trace import tracing
-from .transport import VERDICT
-from .unknown_outcomes import is_outcome_unknown
 from .version import VERSION as __version__
+lazy from .calls import Verdict
+lazy from .claims import schema
+lazy from .consumers.answers import Answer
+lazy from .consumers.consumer import Consumer
+lazy from .consumers.messages import Message, TryLater, Unprocessable
+lazy from .consumers.subscriptions import Subscription
+lazy from .credentials import BearerToken, Credentials
+lazy from .errors import CircuitOpen, LimitReached, NoSettings, OutOfTime, PolicyError
+lazy from .offline import OfflineRegistry
+lazy from .registry import Integration, Registry
+lazy from .settings import Settings, Unusable
+lazy from .trace import tracing
+lazy from .transport import VERDICT
+lazy from .unknown_outcomes import is_outcome_unknown
 
 __all__ = [
     "VERDICT",

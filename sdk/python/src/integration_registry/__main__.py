@@ -12,13 +12,14 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from . import config_map, mock, records, scenario_results
+from . import config_map, records, scenario_results
 from .alert_sync import command as alert_sync
-from .pull import Pull
-from .release_checks import CanRelease, CanRetire, Question
-from .remote import Away, NotFound, Remote, Unauthorized, connecting, integration_path
-from .tokens import Token
 from .version import SDK, VERSION
+lazy from . import mock
+lazy from .pull import Pull
+lazy from .release_checks import CanRelease, CanRetire, Question
+lazy from .remote import Away, NotFound, Remote, Unauthorized, connecting, integration_path
+lazy from .tokens import Token
 
 PULL = """\
 Write the settings in force to DIR, one file for each integration. Ship the folder with your program and name it in

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from .branches import find_branch, find_default_branch
-from .remote import Away, NotFound, Remote, Unauthorized, integration_path
+lazy from .remote import Away, NotFound, Remote, Unauthorized, integration_path
 
 _MAX_JUNIT_SIZE = 9_990_000
 """The registry takes 10 MB, including the request's other fields."""

@@ -10,11 +10,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ..records.api import Api
 from ..records.errors import Failure, Unreachable
 from . import loaded
 from .installing import EditedMeanwhile, Server, SyncError, Update, install
 from .swapping import read_content
+lazy from ..records.api import Api
 lazy from .merging import outline_registry_routes
 
 if TYPE_CHECKING:

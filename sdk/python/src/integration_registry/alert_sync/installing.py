@@ -7,7 +7,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-import httpx
+lazy import httpx
 
 from .swapping import read_content, swap_if_unchanged, write_like
 
