@@ -1,19 +1,8 @@
 """Databases of every released storage format can be migrated, and all their signatures and events are still valid.
 
-`N.sql.xz` is the output of `pg_dump --no-owner --no-privileges` for a small registry, written by the first version with
-format N. It contains an approved design record with a void, a carried-over and a delegated signature, a thread, an
-override, and a dead letter. Format 2 also has an API description, an approval rule, a report of an instance, and an
-open review with two of four signatures. Format 3 has two approved versions, a note, an attachment, a custom field, a
-rolled-back environment, an override, a dead letter, and an open review with three of five signatures. Format 4 has
-no attachment and no custom field, but also a discarded draft, a renamed integration, a resolved thread, and an
-organisation with the rule for wording. Format 5 is that database after its upgrade, with a withdrawn signature, a
-comment in Markdown, and a keyword that is marked as documentation. Format 6 is that database after its upgrade, with
-two tokens, a withheld text and a merged team. Its open review belongs to a change set, and its draft has an answer.
-Format 7 is that database after its upgrade, with a day of calls, a token without a pin, and one pinned to 0.7.0.
-Format 8 is that database after its upgrade, with whole calls, calls without settings, and the event of a restore.
-Format 9 is that database after its upgrade, with counts of messages, a delivered file and a summary of its promises.
-Format 10 is that database after its upgrade, with stored conditions and a failed test that matches no scenario.
-Format 11 is that database after its upgrade, where an administrator has turned on the compatibility with 0.4.0.
+`N.sql.xz` is the output of `pg_dump --no-owner --no-privileges` for a small registry, written by the first release with
+format N. Each has an approved record with signatures, a thread, an override and a dead letter. The next dump is the
+newest one after its upgrade, with what its release stores for the first time.
 """
 
 import lzma
@@ -31,14 +20,13 @@ from server.launching.embedded import find_postgres_bin
 from tests.formats.restoring import FORMATS, create_database, manage
 from tests.support import template_database
 
-FORMAT_NAMES = [f"format {dump.name.partition('.')[0]}" for dump in FORMATS]
+IN_THE_GATE = (FORMATS[0], FORMATS[-1])
 ADD_TOKEN = """
 INSERT INTO registry_token (kind, name, prefix, digest, person_id, created_by_id, created_at)
 SELECT 'personal', 'old', 'old', repeat('0', 64), id, id, now() FROM registry_person WHERE username = 'ann'
 """
 """The dumps before format 6 have no token."""
 PROVE_AND_OPEN = """
-from django.core.management import call_command
 from django.test import Client
 from registry.models import Integration, Person, Release, SignOff
 from registry.services.accounts import access
@@ -47,13 +35,15 @@ call_command("verify_trail")
 from registry.access import token_pauses
 print(f"strict: {access.is_strict()}, token days: {token_pauses.get_token_days()}, ", end="")
 print(f"{SignOff.objects.count()} signatures, {Release.objects.count()} releases")
-integration = Integration.objects.get()
+integration = Integration.objects.get(slug="orders-to-payments")
 client = Client()
 client.force_login(Person.objects.get(username="ann"))
 for page in ("", "review/", "changes/", "live/", "dead-letters/", "design/", "evidence/"):
     answer = client.get(f"/integrations/{integration.slug}/{page}")
     assert answer.status_code == 200, (page, answer.status_code)
 print("all pages open")
+rounds = client.get(f"/api/v1/integrations/{integration.slug}/reviews").json()["items"]
+print("stored findings have a fix:", {bool(finding["fix"]) for review in rounds for finding in review["findings"]})
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 from registry.services.operations.backups import REMOVED_MIGRATIONS
@@ -62,7 +52,6 @@ assert {*loader.applied_migrations} <= {*loader.disk_migrations, *REMOVED_MIGRAT
 """
 FINISH_REVIEW = """
 from io import StringIO
-from django.core.management import call_command
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Integration, Person, Review
 from registry.services.review import reviews
@@ -72,18 +61,19 @@ for role, username in (("provider_lead", "paul"), ("approver", "zoe")):
     assert Review.objects.waiting_for(signer).get().role == role
     reviews.sign(review, role=role, by=signer, password=username, seen_hash=review.content_hash)
 call_command("verify", "--all", stdout=StringIO())
-assert not Integration.objects.get().revisions.filter(indexed_systems=None).exists()
-print("in force:", Integration.objects.get().in_force.version)
+assert not integration.revisions.filter(indexed_systems=None).exists()
+integration = Integration.objects.get(pk=integration.pk)
+print("in force:", integration.in_force.version)
 print(payloads.decrypt(DeadLetter.objects.get()).body.decode())
 """
 
 JUDGE_CHANGES = """
 from registry.design.record.documents import replace_value
-from registry.models import Integration, Person
+from registry.models import Person
 from registry.services.authoring import revisions
 from registry.services import requirements
 from registry.services.set_up import organisation
-base = Integration.objects.get().in_force
+base = integration.in_force
 reworded = replace_value(base.record, "overview.purpose", "Other words.")
 requirement = requirements.decide_requirement(base, base, Person.objects.get(username="ann"), reworded)
 renamed = replace_value(base.record, "overview.project", "Another project")
@@ -100,10 +90,28 @@ from registry.models import Notice
 for notice in Notice.objects.filter(kind="upgrade.switches_removed"):
     print(f"notice to {notice.person}:", [release for release in ("0.4.0", "0.6.0") if release in notice.text])
 """
-GRANT = f"""
+MIGRATE = f"""
+import gc
 from django.core.management import call_command
+gc.disable()  # Django builds thousands of model classes, and each collection would walk through all of them.
+call_command("upgrade_database", verbosity=0)
 call_command("grant_app_role", "--role", "{template_database.APP_ROLE}")
 """
+UNDO_EDIT = """
+from registry.models import Revision
+from registry.services.authoring import undoing
+reversal = undoing.undo(Revision.objects.get(state="draft"), by=Person.objects.get(username="ann"))
+print("undone to:", reversal.draft.record.overview.purpose)
+"""
+
+
+def list_cases(dumps, *columns):
+    """Return a case for each dump, with its value from each column."""
+    cases = []
+    for dump, *expected in zip(dumps, *columns, strict=True):
+        marks = () if dump in IN_THE_GATE else pytest.mark.long("released")
+        cases.append(pytest.param(dump, *expected, id=f"format {dump.name.partition('.')[0]}", marks=marks))
+    return cases
 
 
 @dataclass(frozen=True)
@@ -124,10 +132,11 @@ def restore_dump():
             command = [str(find_postgres_bin() / "psql"), "-q", "-v", "ON_ERROR_STOP=1", url]
             subprocess.run(command, input=lzma.decompress(dump.read_bytes()), stdout=subprocess.DEVNULL, check=True)
             subprocess.run([*command, "-c", ADD_TOKEN], check=True)
-            manage(url, "migrate", "--skip-checks")
-            scripts = [GRANT, PROVE_AND_OPEN, JUDGE_CHANGES, LIST_NOTICES]
+            scripts = [MIGRATE, PROVE_AND_OPEN, JUDGE_CHANGES, LIST_NOTICES]
             if dump != FORMATS[0]:
                 scripts.append(FINISH_REVIEW)
+            if dump in FORMATS[11:]:
+                scripts.append(UNDO_EDIT)
             return Restored(url, manage(url, "shell", "--no-imports", "-c", "".join(scripts)))
 
         yield restore
@@ -139,34 +148,38 @@ def restored(request, restore_dump):
 
 
 @pytest.mark.parametrize(
-    ("restored", "events", "contents"),
-    [
-        (FORMATS[0], "26 events in 2 chains", "strict: False, token days: 0, 7 signatures, 4 releases"),
-        (FORMATS[1], "31 events in 2 chains", "strict: True, token days: 0, 9 signatures, 4 releases"),
-        (FORMATS[2], "33 events in 2 chains", "strict: True, token days: 30, 13 signatures, 8 releases"),
-        (FORMATS[3], "40 events in 2 chains", "strict: True, token days: 45, 13 signatures, 8 releases"),
-        (FORMATS[4], "45 events in 2 chains", "strict: True, token days: 45, 14 signatures, 8 releases"),
-        (FORMATS[5], "60 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
-        (FORMATS[6], "63 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
-        (FORMATS[7], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
-        (FORMATS[8], "64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
-        (FORMATS[9], "65 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
-        (FORMATS[10], "66 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
-    ],
-    ids=FORMAT_NAMES,
+    ("restored", "contents"),
+    list_cases(
+        FORMATS,
+        [
+            ("26 events in 2 chains", "strict: False, token days: 0, 7 signatures, 4 releases"),
+            ("31 events in 2 chains", "strict: True, token days: 0, 9 signatures, 4 releases"),
+            ("33 events in 2 chains", "strict: True, token days: 30, 13 signatures, 8 releases"),
+            ("40 events in 2 chains", "strict: True, token days: 45, 13 signatures, 8 releases"),
+            ("45 events in 2 chains", "strict: True, token days: 45, 14 signatures, 8 releases"),
+            ("60 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+            ("63 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+            ("64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+            ("64 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+            ("65 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+            ("66 events in 2 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+            ("71 events in 3 chains", "strict: True, token days: 45, 17 signatures, 8 releases"),
+        ],
+    ),
     indirect=["restored"],
 )
-def test_older_database_migrates_with_valid_signatures_and_events(restored, events, contents):
+def test_older_database_migrates_with_valid_signatures_and_events(restored, contents):
+    events, counts = contents
     assert "unchanged since they were signed" in restored.output
     assert events in restored.output
-    assert contents in restored.output
+    assert counts in restored.output
     assert "all pages open" in restored.output
+    assert "stored findings have a fix: {True}" in restored.output
 
 
 @pytest.mark.parametrize(
     ("restored", "version"),
-    list(zip(FORMATS[1:], ["2.0", "1.2", "1.2", "1.2", "1.4", "1.4", "1.4", "1.4", "1.4", "1.4"], strict=True)),
-    ids=FORMAT_NAMES[1:],
+    list_cases(FORMATS[1:], ["2.0", *["1.2"] * 3, *["1.4"] * 7]),
     indirect=["restored"],
 )
 def test_older_database_can_finish_its_review_and_read_its_letter(restored, version):
@@ -176,8 +189,7 @@ def test_older_database_can_finish_its_review_and_read_its_letter(restored, vers
 
 @pytest.mark.parametrize(
     ("restored", "has_wording_rule"),
-    [(dump, dump in FORMATS[3:]) for dump in FORMATS],
-    ids=FORMAT_NAMES,
+    list_cases(FORMATS, [dump in FORMATS[3:] for dump in FORMATS]),
     indirect=["restored"],
 )
 def test_older_database_keeps_its_rules(restored, has_wording_rule):
@@ -186,8 +198,7 @@ def test_older_database_keeps_its_rules(restored, has_wording_rule):
 
 @pytest.mark.parametrize(
     ("restored", "release"),
-    list(zip(FORMATS, [*["0.4.0"] * 4, None, "0.6.0", *[None] * 4, "0.4.0"], strict=True)),
-    ids=FORMAT_NAMES,
+    list_cases(FORMATS, [*["0.4.0"] * 4, None, "0.6.0", *[None] * 4, "0.4.0", "0.4.0"]),
     indirect=["restored"],
 )
 def test_the_administrator_hears_of_a_switch_that_was_on(restored, release):
@@ -197,8 +208,7 @@ def test_the_administrator_hears_of_a_switch_that_was_on(restored, release):
 
 @pytest.mark.parametrize(
     ("restored", "release"),
-    [*((dump, "0.5.0") for dump in FORMATS[:5]), (FORMATS[5], "0.6.0")],
-    ids=FORMAT_NAMES[:6],
+    list_cases(FORMATS[:6], [*["0.5.0"] * 5, "0.6.0"]),
     indirect=["restored"],
 )
 def test_tokens_are_pinned_to_the_release_that_the_database_ran(restored, release):
@@ -206,19 +216,40 @@ def test_tokens_are_pinned_to_the_release_that_the_database_ran(restored, releas
         assert database.execute("SELECT DISTINCT pinned_release FROM registry_token").fetchall() == [(release,)]
 
 
-@pytest.mark.parametrize("restored", FORMATS[6:], ids=FORMAT_NAMES[6:], indirect=True)
+@pytest.mark.parametrize("restored", list_cases(FORMATS[6:]), indirect=True)
 def test_a_database_that_has_pins_keeps_them(restored):
     with psycopg.connect(restored.url) as database:
-        pins = database.execute("SELECT pinned_release FROM registry_token ORDER BY id").fetchall()
+        pins = database.execute(
+            "SELECT pinned_release FROM registry_token WHERE name <> 'generated' ORDER BY id"
+        ).fetchall()
     assert pins == [("0.6.0",), ("0.6.0",), ("",), ("0.7.0",), ("",)]
 
 
-@pytest.mark.parametrize("restored", FORMATS[8:], ids=FORMAT_NAMES[8:], indirect=True)
+@pytest.mark.parametrize("restored", list_cases(FORMATS[8:]), indirect=True)
 def test_counts_of_messages_and_delivered_files_are_kept(restored):
     with psycopg.connect(restored.url) as database:
         counts = database.execute("SELECT processed, duplicates, retried, dead FROM registry_messagehour").fetchall()
         assert counts == [(40, 3, 2, 1)]
         assert database.execute("SELECT name FROM registry_filedelivery").fetchall() == [("orders.csv",)]
+
+
+@pytest.mark.parametrize("restored", list_cases(FORMATS[11:]), indirect=True)
+def test_an_imported_draft_keeps_its_marks_and_its_history(restored):
+    assert "undone to: Refunds an order." in restored.output
+    with psycopg.connect(restored.url) as database:
+        marked = database.execute("SELECT sheet_id FROM registry_integration WHERE is_marked_running").fetchall()
+        assert marked == [("INT-7",)]
+        assert database.execute("SELECT count(*) FROM registry_importrun, registry_sheetchoices").fetchone() == (1,)
+
+
+@pytest.mark.parametrize("restored", list_cases(FORMATS[11:]), indirect=True)
+def test_a_planned_redrive_and_a_newer_pin_are_kept(restored):
+    with psycopg.connect(restored.url) as database:
+        assert database.execute("SELECT state, included FROM registry_redrivejob").fetchall() == [
+            ("draft", ["invalid"])
+        ]
+        pins = database.execute("SELECT pinned_release FROM registry_token WHERE name = 'generated'").fetchall()
+        assert pins == [("0.11.0",)]
 
 
 def dump_schema(database_url):
@@ -229,7 +260,7 @@ def dump_schema(database_url):
     return sorted(line.rstrip(",") for line in lines if not line.startswith(("--", "\\")))
 
 
-@pytest.mark.parametrize("restored", FORMATS, ids=FORMAT_NAMES, indirect=True)
+@pytest.mark.parametrize("restored", list_cases(FORMATS), indirect=True)
 def test_migrated_older_database_has_the_current_schema(restored):
     params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
     new = template_database.database_url(params | {"dbname": template_database.template_name()})
@@ -237,4 +268,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 12)]
+    assert [path.name for path in FORMATS] == [f"{number}.sql.xz" for number in range(1, 13)]
