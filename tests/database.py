@@ -66,6 +66,15 @@ def as_owner() -> Iterator[CursorWrapper]:
 
 
 @contextmanager
+def with_dropped_column(table: str, column: str, definition: str) -> Iterator[CursorWrapper]:
+    """Bring a column back for the statements of an old migration, which run as the owner."""
+    with as_owner() as cursor:
+        cursor.execute(f"SET CONSTRAINTS ALL IMMEDIATE; ALTER TABLE {table} ADD {column} {definition}")
+        yield cursor
+        cursor.execute(f"ALTER TABLE {table} DROP {column}; SET CONSTRAINTS ALL DEFERRED")
+
+
+@contextmanager
 def without_triggers() -> Iterator[CursorWrapper]:
     """Bypass triggers and foreign keys, as a database administrator could."""
     with as_owner() as cursor:

@@ -63,6 +63,7 @@ class CreateTables(migrations.RunSQL):
     def state_forwards(self, app_label: str, state: Any) -> None:
         # Without its model classes, Django builds them once at the end, and not after each of hundreds of operations.
         state.__dict__.pop("apps", None)
+        state.is_delayed = False  # Otherwise it takes them for outdated, and builds them twice.
         for migration in load_replaced_migrations():
             migration.mutate_state(state, preserve=False)
 

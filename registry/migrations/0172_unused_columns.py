@@ -1,5 +1,5 @@
 """Unused columns and tables leave the models. They stay in the database, because release 0.11.0 uses them while it runs
-during the upgrade. The next release drops them.
+during the upgrade. Migration 0189 drops them.
 """
 
 from django.db import migrations

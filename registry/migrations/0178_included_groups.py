@@ -15,10 +15,18 @@ class Migration(migrations.Migration):
     dependencies = [("registry", "0177_unchecked_letters")]
 
     operations = [
-        migrations.AddField(
-            "redrivejob",
-            "included",
-            ArrayField(models.TextField(), db_default=["invalid", "tombstones", "suspected_envelopes"]),
+        # The default is for existing redrives and those of release 0.11.0. Migration 0189 drops it.
+        migrations.SeparateDatabaseAndState(
+            database_operations=[
+                migrations.AddField(
+                    "redrivejob",
+                    "included",
+                    ArrayField(models.TextField(), db_default=["invalid", "tombstones", "suspected_envelopes"]),
+                )
+            ],
+            state_operations=[
+                migrations.AddField("redrivejob", "included", ArrayField(models.TextField(), default=list))
+            ],
         ),
         migrations.RunSQL(KEEP_SETTINGS, migrations.RunSQL.noop),
     ]

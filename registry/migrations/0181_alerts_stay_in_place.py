@@ -1,5 +1,5 @@
 """Alerts are no longer moved to another environment. The columns stay in the database, because release 0.11.0 uses them
-while it runs during the upgrade. The next release drops them.
+while it runs during the upgrade. Migration 0189 drops them.
 """
 
 from django.db import migrations

@@ -12,7 +12,7 @@ from registry.models import DraftEdit, Person, Revision, Thread
 from registry.services.audit import integrity
 from registry.services.authoring import putting_aside, revisions, taking_up
 from registry.services.review import reviews, submitting, threads
-from tests import sample_data
+from tests import database, sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision
 from tests.drafts import save_section
@@ -27,18 +27,13 @@ ADDRESSES = [
 """The last one has no value, as after a save by release 0.5.0."""
 
 
-def mark_defaults(draft):
-    with connection.cursor() as cursor:
-        cursor.execute("UPDATE registry_revision SET defaults = %s WHERE id = %s", [json.dumps(ADDRESSES), draft.pk])
-
-
-def migrate():
-    MIGRATION.open_threads(apps, SimpleNamespace(connection=connection))
+def migrate(addresses=ADDRESSES):
+    with database.with_dropped_column("registry_revision", "defaults", f"jsonb DEFAULT '{json.dumps(addresses)}'"):
+        MIGRATION.open_threads(apps, SimpleNamespace(connection=connection))
 
 
 @pytest.mark.slow
 def test_the_last_signature_waits_until_the_defaults_are_confirmed(draft, ann, cora, sign):
-    mark_defaults(draft)
     migrate()
 
     assert Thread.objects.get().comments.get().text.splitlines()[2:] == [
@@ -60,7 +55,6 @@ def test_the_last_signature_waits_until_the_defaults_are_confirmed(draft, ann, c
 
 def test_a_draft_that_was_put_aside_returns_with_the_thread(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
-    mark_defaults(draft)
     draft_aside = putting_aside.put_aside(draft, by=ann)
     migrate()
     assert taking_up.take_up(draft_aside, by=ann, seen_version="1.0", sides={}).threads.count() == 1
@@ -70,13 +64,12 @@ def test_an_author_who_is_still_here_can_resolve_the_thread(draft, ann):
     ben = sample_data.create_person("ben", "Ben Osei", group="lead-architects")
     save_section(draft, "consistency", {"model": "strong"}, by=ben, if_match=draft.etag)
     Person.objects.filter(pk=ann.pk).update(is_active=False)
-    mark_defaults(draft)
     migrate()
     assert threads.resolve(Thread.objects.get(), by=ben).is_resolved
 
 
 def test_a_draft_without_defaults_gets_no_thread(draft):
-    migrate()
+    migrate(addresses=[])
     assert not Thread.objects.exists()
 
 

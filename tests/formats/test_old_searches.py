@@ -82,7 +82,7 @@ def test_only_searches_for_terms_in_an_earlier_grammar_are_deleted(queue):
     queue.fail({"body": BODIES[0]})
     kept_text, old_terms = (content_search.find_or_start(queue.source, SEARCH, kind) for kind in ("text", "terms"))
     kept_terms = content_search.find_or_start(queue.source, "order=0", "terms")
-    with database.as_owner() as cursor:
+    with database.with_dropped_column("registry_lettersearch", "grammar", "smallint DEFAULT 3") as cursor:
         cursor.execute(
             "UPDATE registry_lettersearch SET grammar = 1 WHERE id IN (%s, %s)", [kept_text.pk, old_terms.pk]
         )

@@ -262,7 +262,7 @@ class DeadLetter(GuessedFailure):
     earlier version collected the message.
     """
     may_show_credentials = models.BooleanField(default=False, db_default=True)
-    """Whether a version before 0.12.0 wrote the columns. Its workers may still collect during the upgrade."""
+    """Whether a version before 0.12.0 wrote the columns."""
     settings_version = models.PositiveIntegerField(default=0, db_default=0)
     """The source's `settings_version` with which the columns were computed."""
     has_unread_fields = models.BooleanField(default=False, db_default=True)

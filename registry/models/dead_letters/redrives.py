@@ -100,10 +100,8 @@ class RedriveJob(models.Model):
     reason = models.CharField(max_length=500)
     override_reason = models.CharField(max_length=500, blank=True)
     """Why messages are sent that the design says not to retry."""
-    included = ArrayField(models.TextField(), db_default=["invalid", "tombstones", "suspected_envelopes"])
-    """The kinds of messages that are sent although they are usually left out: see `holds.Hold`. The default is what
-    0.11.0 sends, which may still create redrives during an upgrade.
-    """
+    included = ArrayField(models.TextField(), default=list)
+    """The kinds of messages that are sent although they are usually left out: see `holds.Hold`."""
     rate_per_minute = models.PositiveIntegerField()
     stop_percent = models.PositiveSmallIntegerField(default=10)
     stop_window = models.PositiveSmallIntegerField(default=50)

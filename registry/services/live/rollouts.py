@@ -23,8 +23,7 @@ from registry.models import (
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import measurements
 from registry.services import locks
-from registry.services.live import releases
-from registry.services.live.plans import endings, obstacles
+from registry.services.live.plans import obstacles
 from registry.services.live.plans.applying import apply_plans, require_applicable
 from registry.services.live.plans.loading import load_plan, load_state, make_plans
 from registry.services.live.plans.state import Action, Canaries, RolloutOptions, State, Step
@@ -109,12 +108,6 @@ def _watch(rollout: Rollout, now: datetime) -> None:
     integration = locks.lock_integration(rollout.integration_id)
     rollout = Rollout.objects.with_related().without_documents().get(pk=rollout.pk)
     if not rollout.is_running:
-        return
-    in_force = releases.get_in_force(integration, rollout.environment)
-    assert in_force is not None
-    if in_force.pk != rollout.release_id:
-        # Releases up to 0.7.0 left that to this task, and an upgraded database may still have such a rollout.
-        endings.replace_rollout(rollout, in_force.number, now)
         return
     step = Step(action=Action.COMPLETE_ROLLOUT, environment=rollout.environment, is_automatic=True)
     reason = _find_objection(rollout, now)

@@ -221,21 +221,24 @@ def test_an_edit_that_gives_a_tombstone_a_body_is_sent(source, stream, api, ops_
     assert ([message["body"] for message in messages], plan["left_out"]) == (['{"total": 5}'], 1)
 
 
-def test_the_fields_of_the_last_release_still_include(source, stream, api):
+def test_an_override_reason_adds_to_the_included_groups(source, stream, api):
     sent = [create_letter(source, "suspected_envelopes"), *(create_letter(source, error=name) for name in ERRORS)]
     create_letter(source, "invalid")
-    _, messages = send_by_api(api, stream, sends_envelopes=True, override_reason="The rule is wrong")
+    _, messages = send_by_api(api, stream, include=["suspected_envelopes"], override_reason="The rule is wrong")
     assert [message["message-id"] for message in messages] == [letter.wire_id for letter in sent]
 
 
 @pytest.mark.parametrize("override_reason", ["", "The rule is wrong"])
-def test_a_draft_of_the_last_release_sends_what_it_planned(source, stream, api, override_reason):
+def test_a_draft_from_before_included_groups_sends_what_it_planned(source, stream, api, override_reason):
     sent = [create_letter(source, content) for content in ("", "invalid", "tombstones", "suspected_envelopes")]
     ruled_out = create_letter(source, error="do_not_retry")
     drafted = api().json()
+    add_column, keep_settings = import_module("registry.migrations.0178_included_groups").Migration.operations
+    RedriveJob.objects.update(
+        included=add_column.database_operations[0].field.db_default, override_reason=override_reason
+    )
     with connection.cursor() as cursor:
-        cursor.execute("UPDATE registry_redrivejob SET included = DEFAULT, override_reason = %s", [override_reason])
-        cursor.execute(import_module("registry.migrations.0178_included_groups").KEEP_SETTINGS)
+        cursor.execute(keep_settings.sql)
     api(f"/api/v1/redrives/{drafted['id']}", act="start")
     redriving.drive(RedriveJob.objects.get())
     assert stream.read_ids() == [letter.wire_id for letter in [*sent, ruled_out][: 5 if override_reason else 4]]

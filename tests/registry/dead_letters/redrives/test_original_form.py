@@ -67,8 +67,9 @@ def list_sent_names(stream):
 
 
 def test_the_upgrade_lists_the_mapped_fields_that_a_source_removed(mapped_source, stream, start_redrive, cora):
-    with database.as_owner() as cursor:
-        cursor.execute("UPDATE registry_deadlettersource SET removes_mapped_fields = true")
+    with database.with_dropped_column(
+        "registry_deadlettersource", "removes_mapped_fields", "bool DEFAULT true"
+    ) as cursor:
         cursor.execute(import_module("registry.migrations.0171_without_switches").LIST_MAPPED_FIELDS)
     page = text(sign_in(cora).get(reverse("source-conventions", args=[mapped_source.pk])))
 

@@ -2,6 +2,7 @@
 
 import json
 from datetime import timedelta
+from importlib import import_module
 from typing import Any
 
 import pytest
@@ -12,12 +13,14 @@ from api.live import shapes
 from registry.delivery.rollouts import hash_instance_name
 from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
+from registry.services.audit import integrity
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import Counters, IntegrationReport, Refusal
 from registry.services.review import submitting
 from registry.support.errors import Conflict
+from tests import database
 from tests.api.conftest import make_token_client
 from tests.console import browsing
 from tests.console.browsing import sign_in, text
@@ -108,14 +111,27 @@ def test_another_release_replaces_a_rollout(fleet: Fleet, oncall: Person) -> Non
     assert (watch_rollout(first), watch_rollout(second, is_due=True)) == ("replaced", "replaced")
 
 
-def test_a_replaced_rollout_that_an_old_database_has_as_running_is_not_judged(fleet: Fleet, oncall: Person) -> None:
+def test_the_upgrade_ends_only_the_rollout_that_an_old_release_left_running(fleet: Fleet, oncall: Person) -> None:
+    def migrate() -> None:
+        with database.as_owner() as cursor:
+            cursor.execute(import_module("registry.migrations.0190_end_replaced_rollouts").END_ROLLOUTS)
+
     rollout = fleet.start()
+    migrate()
+    assert Rollout.objects.get().is_running
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(fleet.integration, fleet.environment, patch=patch, reason="Down", by=oncall)
-    served_settings = fleet.read_served_settings()
-    Rollout.objects.update(state=Rollout.State.RUNNING, ended_at=None)
+    served_settings, note = fleet.read_served_settings(), Rollout.objects.get().end_note
+    Rollout.objects.update(state=Rollout.State.RUNNING, ended_at=None, end_note="")
+
+    migrate()
+
     assert watch_rollout(rollout, is_due=True) == "replaced"
-    assert fleet.read_served_settings() == served_settings
+    assert (fleet.read_served_settings(), Rollout.objects.get().end_note) == (served_settings, note)
+    events = Event.objects.filter(kind="rollout.replaced").values_list("chain", "actor_name", "subject", "data")
+    by_service, by_migration = events
+    assert by_migration == by_service
+    assert integrity.verify().is_intact
 
 
 def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: Fleet) -> None:
