@@ -120,7 +120,6 @@ def build_body(
         "status": status or kind.status,
         "detail": detail or f"{kind.title}.",
         "fix": fix or kind.fix,
-        "mend": fix or kind.fix,
         "instance": path,
         **more,
     }
@@ -131,7 +130,7 @@ def build_body(
 
 
 def _serialize_error(error: Problem) -> dict[str, str]:
-    return {"pointer": error.path, "detail": error.message, "fix": error.fix, "mend": error.fix}
+    return {"pointer": error.path, "detail": error.message, "fix": error.fix}
 
 
 def token_needed_response(request: HttpRequest, detail: str = "This URL needs a token.") -> HttpResponse:

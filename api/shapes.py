@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 from typing import Annotated, Any, Literal, Self
 
-from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, StringConstraints, model_validator
+from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, StringConstraints
 
 Timestamp = Annotated[AwareDatetime, Field(ge=datetime(2000, 1, 1, tzinfo=UTC), lt=datetime(2100, 1, 1, tzinfo=UTC))]
 Total = Annotated[int, Field(ge=0, le=2**53)]
@@ -26,18 +26,6 @@ class Shape(BaseModel):
         """Build the shape from `fields`, and take each other field from the attribute of that name in `source`."""
         copied_fields = {name: getattr(source, name) for name in cls.model_fields if name not in fields}
         return cls.model_validate(copied_fields | fields)
-
-
-class Fixable(Shape):
-    """Something with a `fix`. It is also sent as the deprecated `mend`, the name under which reviews store it."""
-
-    @model_validator(mode="before")
-    @classmethod
-    def _under_both_names(cls, data: Any) -> Any:
-        if not isinstance(data, dict):
-            return data
-        fix = data.get("fix", data.get("mend"))
-        return {**data, "fix": fix, "mend": fix}
 
 
 class Page(Shape):
@@ -81,8 +69,6 @@ class FieldProblem(Shape):
     """What is wrong."""
     fix: str = Field(examples=["Write 10 or less."])
     """How to fix it."""
-    mend: str = Field(default="", deprecated=True)
-    """Same as `fix`."""
 
 
 class Problem(Shape):
@@ -98,8 +84,6 @@ class Problem(Shape):
     """What happened."""
     fix: str
     """How to fix it."""
-    mend: str = Field(default="", deprecated=True)
-    """Same as `fix`."""
     instance: str
     """The URL of the request."""
     errors: list[FieldProblem] | None = None

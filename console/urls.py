@@ -3,7 +3,7 @@
 from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
-from console import buttons, demo, redirects, search
+from console import buttons, demo, search
 from console.accounts import (
     access,
     account,
@@ -478,7 +478,4 @@ urlpatterns = [
     protected_path("rules/", rules.rules, "rules"),
     protected_path("rules/<str:code>/", rules.rule, "rule"),
     protected_path("rules/<path:code>/", rules.house_rule, "rule"),
-    # Mails, chats and the command line of release 0.11.0 have these addresses.
-    protected_path("integrations/<plain:slug>/monitoring/", redirects.redirect_to_checks, "monitoring"),
-    protected_path("integrations/<plain:slug>/descriptions/", redirects.redirect_to_descriptions, "descriptions"),
 ]

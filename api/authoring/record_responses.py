@@ -112,9 +112,15 @@ def _serialize_example(effect: Effect) -> record_shapes.BreakingExample | None:
 def serialize_review(row: Review) -> record_shapes.Review:
     return record_shapes.Review.from_attributes(
         row,
-        findings=scoping.redact_stored(row.findings),
+        findings=[_serialize_stored_finding(finding) for finding in scoping.redact_stored(row.findings)],
         submitted_by=row.submitted_by.username,
         ended_by=row.ended_by and row.ended_by.username,
         missing_roles=list_missing_roles(row),
         sign_offs=[record_shapes.Signature.from_attributes(sign_off) for sign_off in row.sign_offs.all()],
     )
+
+
+def _serialize_stored_finding(stored_finding: dict[str, Any]) -> record_shapes.Finding:
+    fields = dict(stored_finding)
+    fields["fix"] = fields.pop("mend")  # A review is frozen, so it keeps the name under which it was stored.
+    return record_shapes.Finding.model_validate(fields)

@@ -220,7 +220,7 @@ class RevisionFindings(Endpoint):
         target = get_revision(slug, version)
         items = [
             record_shapes.Finding.from_attributes(
-                finding, severity=finding.severity.value, mend=finding.fix, others=list(map(asdict, finding.others))
+                finding, severity=finding.severity.value, others=list(map(asdict, finding.others))
             )
             for finding in revisions.list_findings(target)
         ]

@@ -6,7 +6,6 @@ from typing import Any, Literal
 from pydantic import Field
 
 from api.shapes import (
-    Fixable,
     IntegrationState,
     MissingRole,
     Page,
@@ -156,7 +155,7 @@ class Elsewhere(Shape):
     """The path of the field."""
 
 
-class Finding(Fixable):
+class Finding(Shape):
     """The result of a rule."""
 
     key: str = Field(examples=["retry-exceeds-total contracts[payments-api].policy"])
@@ -171,8 +170,6 @@ class Finding(Fixable):
     """What is wrong."""
     fix: str
     """How to fix it."""
-    mend: str = Field(default="", deprecated=True)
-    """Same as `fix`."""
     others: list[Elsewhere] = []
     """The fields in other integrations that it was compared with. Empty for rules that check a single record."""
     is_checklist: bool = False
@@ -190,7 +187,7 @@ class Findings(Shape):
     """The findings, in the order of the document."""
 
 
-class LandscapeFinding(Elsewhere, Fixable):
+class LandscapeFinding(Elsewhere):
     """A finding across integrations, as seen from one of them."""
 
     code: str
@@ -201,8 +198,6 @@ class LandscapeFinding(Elsewhere, Fixable):
     """What is wrong."""
     fix: str
     """How to fix it."""
-    mend: str = Field(default="", deprecated=True)
-    """Same as `fix`."""
     others: list[Elsewhere]
     """The fields in other integrations. Long lists are shortened."""
 

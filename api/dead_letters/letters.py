@@ -23,7 +23,7 @@ from api.permissions import IsService
 from registry.access import permissions
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import content_search, contents
-from registry.dead_letters.redrives import holds, jobs, returns, targets, waves
+from registry.dead_letters.redrives import jobs, returns, targets, waves
 from registry.dead_letters.redrives.holds import Hold
 from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
@@ -205,9 +205,6 @@ class RedriveList(Endpoint):
             exclude_none=True,
             exclude_defaults=True,
         )
-        included = {Hold(name) for name in body.include}
-        if body.sends_envelopes:
-            included |= holds.WHOLE_ENVELOPES
         job = jobs.create_draft(
             source,
             Selector.read(criteria, by=by).require_searchable(source),
@@ -219,7 +216,7 @@ class RedriveList(Endpoint):
             further_destinations=body.further_destinations,
             choices=None if body.unknown_origin_to is None else {targets.ANY: body.unknown_origin_to},
             asks_broker=True,
-            included=included,
+            included={Hold(name) for name in body.include},
             accepts_lost_failures=body.accepts_lost_failures,
             needs_evidence=body.needs_evidence,
             by=by,

@@ -234,8 +234,6 @@ class NewRedrive(Shape):
     """A unique key. A second request with the same key returns the same redrive."""
     rate_per_minute: Key | None = None
     """The maximum rate. Default: half of the design's limit, or 600 if it has none."""
-    sends_envelopes: bool = False
-    """The same as `envelopes` and `suspected_envelopes` in `include`."""
     needs_evidence: bool = True
     """Whether a wave waits for `skip_wait` if the broker can't tell what became of the one before."""
 

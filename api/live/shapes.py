@@ -112,8 +112,6 @@ class ContractSettings(Shape):
     """Whether repeating a call has no further effect."""
     idempotency_header: str | None = None
     """The header that carries the idempotency key."""
-    reads_only: bool | None = None
-    """Only in old releases. Ignore it."""
     retry: Retry | None = None
     """Retry settings. `delays_ms` has one delay per retry for every strategy."""
     retry_budget: RetryBudget | None = None

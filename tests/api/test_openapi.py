@@ -37,18 +37,6 @@ def test_the_description_is_valid_openapi(client: Client) -> None:
     assert client.get("/api/schema/", headers={"If-None-Match": response["ETag"]}).status_code == 304
 
 
-def test_no_new_client_needs_the_old_name_of_fix() -> None:
-    description = build_description()
-    schemas = [
-        schema for schema in description["components"]["schemas"].values() if "mend" in schema.get("properties", {})
-    ]
-    assert len(schemas) == 4
-    for schema in schemas:
-        assert schema["properties"]["mend"]["deprecated"]
-        assert "mend" not in schema["required"]
-    assert not re.search(r"\bmend\b", json.dumps([description["info"], description["paths"]]))
-
-
 def test_every_schema_reference_resolves() -> None:
     text = json.dumps(build_description())
     referenced = set(re.findall(r'"#/components/schemas/([^"]+)"', text))

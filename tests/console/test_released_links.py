@@ -1,9 +1,6 @@
 """The addresses that the last release wrote into mails, chats, alert rules, API answers and SDK messages open."""
 
-import pytest
 from django.urls import resolve
-
-from tests.console.browsing import sign_in
 
 BASE = "/integrations/orders-to-payments"
 ROUTES = {
@@ -53,11 +50,3 @@ ROUTES = {
 
 def test_released_addresses_are_still_the_routes_of_their_pages():
     assert {path: resolve(path).url_name for path in ROUTES} == ROUTES
-
-
-@pytest.mark.parametrize(
-    ("page", "target"), [("monitoring/", "?show=checks#checks"), ("descriptions/", "design/#descriptions")]
-)
-def test_released_addresses_of_sections_lead_to_them(approved, ann, page, target):
-    response = sign_in(ann).get(f"{BASE}/{page}", follow=True)
-    assert (response.redirect_chain, response.status_code) == ([(f"{BASE}/{target}", 302)], 200)

@@ -17,6 +17,8 @@ from server.places import PROJECT
 
 DESCRIPTIONS = PROJECT / "registry/support/released/api"
 PLAIN_TYPES = {"string": str, "integer": int, "number": float, "boolean": bool, "null": None}
+REMOVED_FIELDS = {"mend"}
+"""Descriptions up to 0.11.0 require it, and that of 0.12.0 announced its end. A pin brings no field back."""
 
 
 @cache
@@ -40,7 +42,7 @@ def generate_type(release: str, schema: dict[str, Any]) -> Any:
         fields = {}
         for name, field_schema in schema["properties"].items():
             fields[name] = generate_type(release, field_schema)
-            if name not in schema.get("required", ()):
+            if name not in schema.get("required", ()) or name in REMOVED_FIELDS:
                 fields[name] = NotRequired[fields[name]]
         return TypedDict("Generated", fields)  # type: ignore[operator]
     if schema.get("type") == "array":

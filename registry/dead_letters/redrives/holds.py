@@ -28,8 +28,7 @@ class Hold(StrEnum):
 INCLUDABLE = tuple(hold for hold in Hold if hold != Hold.UNREADABLE_ENVELOPES)
 BY_DESIGN = frozenset({Hold.ALREADY_DONE, Hold.DO_NOT_RETRY})
 """Including these needs a reason."""
-WHOLE_ENVELOPES = frozenset({Hold.SUSPECTED_ENVELOPES, Hold.ENVELOPES})
-ALL_ENVELOPES = WHOLE_ENVELOPES | {Hold.UNREADABLE_ENVELOPES}
+ALL_ENVELOPES = frozenset({Hold.SUSPECTED_ENVELOPES, Hold.ENVELOPES, Hold.UNREADABLE_ENVELOPES})
 LABELS = {
     Hold.INVALID: ("doesn't match its schema", "don't match their schema"),
     Hold.TOMBSTONES: ("has no body", "have no body"),

@@ -18,8 +18,10 @@ class Draft:
 
 
 class Change(TypedDict):
-    """Each side is None for what is absent. Otherwise it is `[plain value, False]` for a value, and
+    """Each side is None for what is absent. Otherwise it is `[plain value]` for a value, and
     `[position, identity of the item above]` for an item. The values inside an item are changes of their own.
+
+    Edits from before 0.13.0 have a second element after a value, which means nothing.
     """
 
     place: str
@@ -67,10 +69,7 @@ class FlatDraft:
 
     def get_side(self, place: str) -> list[Any] | None:
         """Return a value as a side of a `Change`."""
-        if place not in self.values:
-            return None
-        # Nothing here reads the second element, but release 0.11.0 unpacks two.
-        return [self.values[place], False]
+        return [self.values[place]] if place in self.values else None
 
     def has_items_of(self, place: str) -> bool:
         """Whether every item on the way to a place exists."""

@@ -32,7 +32,7 @@ def clean_side(place: str, side: list[Any] | None) -> list[Any] | None:
     if isinstance(remainder, list):
         remainder = [text for text in remainder if text]
     if remainder and is_valid_at(place, remainder):
-        return [remainder, *side[1:]]
+        return [remainder]
     return None
 
 

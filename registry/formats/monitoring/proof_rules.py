@@ -17,7 +17,7 @@ TEST_METRIC = "registry_test_alert"
 TEST_LABEL = "registry_test"
 TEST_LABELS = ("integration", "environment", "metric", "severity", "team", TEST_LABEL)
 TEST_ALERT = CUSTOM.alert
-"""Test alerts reuse an existing name, because the routes of earlier releases only match names that they know."""
+"""Test alerts reuse an existing name, because routes match by name, and changing one gives its incidents new keys."""
 PROOF_LABELS = {"__name__", "integration", "only_in", "rollout", "rules_of", "hashes", "outlines", "telemetry_hash"}
 _COMPARISON = re.compile(r"([<>]=?|[=!]=) *(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
 

@@ -46,7 +46,6 @@ def test_landscape_findings_name_both_integrations(feeds: list[Integration], cli
             "severity": "warning",
             "message": "orders.events has 12 partitions here, 6 in feed-6.",
             "fix": "Check the topic on the broker and correct the wrong record.",
-            "mend": "Check the topic on the broker and correct the wrong record.",
             "others": [{"integration": "feed-6", "version": "0.1", "state": "draft", "path": "topics[orders.events]"}],
         }
     ]

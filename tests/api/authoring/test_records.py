@@ -91,13 +91,11 @@ def test_invalid_values_are_reported_with_a_fix(draft: Revision, client_of_ann: 
             "pointer": "contracts[payments-api].policy.retry.max_retries",
             "detail": "is more than 10",
             "fix": "Write 10 or less.",
-            "mend": "Write 10 or less.",
         },
         {
             "pointer": "contracts[payments-api].policy.retry.strategie",
             "detail": "is not a field of a design record",
             "fix": "Did you mean strategy?",
-            "mend": "Did you mean strategy?",
         },
     ]
     draft.refresh_from_db()

@@ -32,10 +32,6 @@ def run_curl(command, **variables):
     return int(status_line.split()[1]), headers, body
 
 
-def drop_deprecated_field(fields):
-    return {name: value for name, value in fields.items() if name != "mend"}
-
-
 def mask_varying(answer):
     """Other tests judge the wording and the number of findings."""
     body = dict(answer["body"])
@@ -71,7 +67,7 @@ def test_each_example_gets_its_answer(nginx_url, front, token, ann, cora, zoe, o
         shown = {
             header: headers[header.lower()].removeprefix("W/") for header in SHOWN_HEADERS if header.lower() in headers
         }
-        shown_body = json.loads(re.sub(r"reg_[\w-]+", "reg_…", body), object_hook=drop_deprecated_field)
+        shown_body = json.loads(re.sub(r"reg_[\w-]+", "reg_…", body))
         answers[name] = {"status": status, "headers": shown, "body": shown_body}
 
     if os.environ.get("RECORD_ANSWERS"):

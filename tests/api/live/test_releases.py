@@ -82,7 +82,6 @@ def test_override_is_started_served_and_ended(
             "pointer": "contracts[payments-api].policy.retry.max_retries",
             "detail": "is more than 10",
             "fix": "Write 10 or less.",
-            "mend": "Write 10 or less.",
         }
     ]
     assert send(client, "overrides", payload | {"minutes": 481}).json()["errors"][0]["pointer"] == "minutes"
