@@ -8,10 +8,9 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.operation_policies import format_pattern, list_own_policies
-from registry.design.record.repeats import repeats_mutations_by_accident
 
 from .graphql_operations import list_graphql_policies
-from .overrides import OverriddenRecord, Patch, apply_checked_patch, has_effect, narrow_to_environment
+from .overrides import OverriddenRecord, Patch, apply_checked_patch, has_effect
 
 
 def follow_operations(old: DesignRecord, new: DesignRecord, patch: Patch) -> dict[str, Any]:
@@ -48,7 +47,7 @@ def _identify_routes(contract: Contract) -> dict[str | None, tuple[str | None, s
 
 
 def fit_override(
-    record: DesignRecord, environment: str, patch: Patch, *, made_for: DesignRecord | None = None
+    record: DesignRecord, environment: str, patch: Patch
 ) -> tuple[OverriddenRecord | None, dict[str, str]]:
     """Return the record with what remains of the override, or None if that changes nothing.
 
@@ -57,8 +56,6 @@ def fit_override(
     contracts = {contract.name: contract for contract in record.contracts}
     overlay: OverriddenRecord | None = None
     conflicts: dict[str, str] = {}
-    earlier = [contract for contract in made_for.contracts if contract.is_graphql] if made_for else []
-    for_queries = {contract.name for contract in earlier if not repeats_mutations_by_accident(contract)}
     for name, parts in sorted(patch["contracts"].items()):
         if name not in contracts:
             conflicts[name] = f"There is no contract {name}."
@@ -69,25 +66,13 @@ def fit_override(
         for candidate in _iter_candidates(contracts[name], parts):
             fitting = overlay.patch["contracts"] if overlay else {}
             try:
-                applied = apply_checked_patch(record, environment, {"contracts": fitting | {name: candidate}})
-                if name in for_queries and _retries_mutations(applied.record, environment, name, candidate):
-                    conflicts[name] = f"Its retries were for the queries of {name}. Older SDKs would repeat mutations."
-                    continue
-                overlay = applied
+                overlay = apply_checked_patch(record, environment, {"contracts": fitting | {name: candidate}})
                 break
             except InvalidRecord as error:
                 problem = error.problems[0]
                 subject = "" if problem.message[0].isupper() or problem.message[0].isdigit() else f"{problem.path} "
                 conflicts.setdefault(name, f"{subject}{problem.message}.")
     return overlay if overlay and has_effect(overlay, record, environment) else None, conflicts
-
-
-def _retries_mutations(record: DesignRecord, environment: str, name: str, parts: dict[str, Any]) -> bool:
-    retries = [values["retry"] for values in (parts, *parts.get("operations", {}).values()) if "retry" in values]
-    [contract] = [
-        contract for contract in narrow_to_environment(record, environment).contracts if contract.name == name
-    ]
-    return any(retry.get("max_retries") != 0 for retry in retries) and repeats_mutations_by_accident(contract)
 
 
 def _iter_candidates(contract: Contract, parts: dict[str, Any]) -> Iterator[dict[str, Any]]:

@@ -31,8 +31,7 @@ def list_new_sentences(before: DesignRecord | None, record: DesignRecord) -> dic
     sentences = {}
     for contract in filter(has_retries, record.contracts):
         old = earlier.get(contract.name)
-        is_new = old != contract and (old is None or not has_retries(old) or describe(old) != describe(contract))
-        if is_new or repeats.repeats_mutations_by_accident(contract):
+        if old != contract and (old is None or not has_retries(old) or describe(old) != describe(contract)):
             sentences[contract.name or ""] = describe(contract)
     return sentences
 
@@ -82,9 +81,7 @@ def describe(contract: Contract) -> str:
     for own in contract.policy.environments:
         if own.environment and (different := _describe_attempts(contract, own.environment)) != common:
             sentences.append(f"In {own.environment}: {different}")
-    if repeats.repeats_mutations_by_accident(contract):
-        sentences.append("Older SDKs retry every mutation like a query.")
-    elif contract.traits.operation == "method" and list_streams(contract):
+    if contract.traits.operation == "method" and list_streams(contract):
         sentences.append("The SDKs repeat no stream.")
     return " ".join(sentences)
 

@@ -224,16 +224,6 @@ def test_a_problem_belongs_to_the_teams_of_the_served_version_and_ends_with_it(r
     assert not StoredCondition.objects.exists()
 
 
-def test_repeated_mutations_are_a_problem_until_they_are_repaired(running):
-    retry = {"max_retries": 2, "base_delay_ms": 100, "retry_on_statuses": [502]}
-    policy = {"retry": retry, "operations": [{"operation": "search", "path": "/graphql", "idempotent": True}]}
-    running.release("graphql", policy=policy)
-    assert running.read_all() == "attention"
-    assert f"With an older SDK, a mutation of {CONTRACT} can run more than once" in running.read("/problems/")
-    running.release("graphql", policy={"retry": retry})
-    assert running.read_all() == "quiet"
-
-
 def test_each_problem_of_a_row_names_its_production_environment(running):
     running.release()
     Environment.objects.update(is_production=True)

@@ -1,10 +1,9 @@
-"""What pages say of streams and mutations, also after a rollback."""
+"""What pages say of streams, and of settings that no SDK applies."""
 
 import pytest
 
 from registry.delivery import repeated_writes
-from registry.models import Integration, Override, Release
-from registry.services.live import overrides, releases
+from registry.models import Integration
 from tests.console.browsing import sign_in, text
 from tests.overviews.company import Company
 from tests.overviews.transfers import build_contract, build_document, go_live
@@ -32,21 +31,6 @@ def test_no_page_promises_a_stream_retries_or_a_deadline(company, mallory):
     live, design = (text(sign_in(mallory).get(f"/integrations/a/{page}/")) for page in ("live", "design"))
     assert live.count("Worst case") == 1 and "the SDKs apply none of these values" in design
     assert "Chat" not in repeated_writes.describe(record.contracts[0])
-
-
-@pytest.mark.parametrize(("max_retries", "is_kept"), [(4, False), (0, True)])
-def test_a_rollback_gives_mutations_no_retries_of_a_query(company, oncall, zoe, max_retries, is_kept):
-    definition = {"graphql": "type Query { search: Int } type Mutation { pay: Int }"}
-    own_policy = {"operation": "search", "retry": {"max_retries": 1}}
-    first = release(company, "graphql", own_policy | {"path": "/graphql", "idempotent": True}, definition=definition)
-    assert "every mutation" in repeated_writes.list_new_sentences(first, first)["alpha-beta"]
-    release(company, "graphql", own_policy, definition=definition)
-    patch = {"contracts": {"alpha-beta": {"operations": {"search": {"retry": {"max_retries": max_retries}}}}}}
-    overrides.begin(Integration.objects.get(), company.production, patch=patch, reason="Flaky", minutes=30, by=oncall)
-    dialog = text(sign_in(zoe).get("/integrations/a/live/roll-back/?environment=production&to=1"))
-    assert "In 1.0, older SDKs can run a mutation of alpha-beta more than once." in dialog
-    releases.roll_back(Release.objects.get(environment=company.production, number=1), by=zoe, reason="Bad")
-    assert Override.objects.get().is_running == is_kept
 
 
 @pytest.mark.parametrize(("protocol", "is_applied"), [("rest", True), ("websocket", False)])

@@ -1,11 +1,9 @@
 """Which calls are really repeated. The SDKs and these functions are tested against `sdk/contract/repeats.json`."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from .contracts import Contract, Operation
-from .operation_policies import list_ordinary_operations, list_own_policies, normalize_path
 from .policy import OperationPolicy
-from .retried_failures import find_retried
 
 READS = ("GET", "HEAD", "OPTIONS")
 UNSAFE_METHODS = ("POST", "PATCH")
@@ -42,11 +40,6 @@ def is_repeated(call: Call, failure: str = "status", *, was_redirected: bool = F
     return call.has_key or call.method not in UNSAFE_METHODS
 
 
-def _is_repeated_unread(call: Call) -> bool:
-    """Older SDKs don't read GraphQL, so that they only go by its path."""
-    return is_repeated(replace(call, is_query=None))
-
-
 def build_call(contract: Contract, operation: Operation, own_policy: OperationPolicy | None = None) -> Call:
     """An operation without a path stands for the calls that the contract doesn't list."""
     answer = own_policy.idempotent if own_policy else None
@@ -78,45 +71,3 @@ def is_covered_by_nature(contract: Contract, operation: Operation) -> bool:
     """Whether the contract's answer is served as that of this operation, which is where all SDKs look for it."""
     is_listed_write = bool(operation.path) and operation.method in (None, *UNSAFE_METHODS)
     return is_listed_write and contract.protocol != "grpc" and is_safe_by_nature(contract)
-
-
-def repeats_mutations_by_accident(contract: Contract) -> bool:
-    """Whether the answer for one GraphQL operation makes older SDKs repeat all others, which share its path.
-
-    A key header is no accident: it is signed for all calls.
-    """
-    if not contract.is_graphql or contract.ignores_paths_and_keys:
-        return False
-    if _is_repeated_unread(build_call(contract, Operation())):
-        return False
-    routes = list_own_policies(contract)
-    if _may_have_mutations(contract):
-        routes += [(operation, OperationPolicy()) for operation in list_ordinary_operations(contract)]
-    return any(
-        _may_receive_mutations(contract, operation)
-        and _is_repeated_unread(build_call(contract, operation, own_policy))
-        and _retries_anywhere(contract, own_policy)
-        for operation, own_policy in routes
-    )
-
-
-def _may_have_mutations(contract: Contract) -> bool:
-    types = {operation.graphql_type for operation in contract.operations}
-    if source := contract.definition.graphql:
-        return "mutation" in types or "mutation" in source.lower()
-    return types != {"query"}
-
-
-def _may_receive_mutations(contract: Contract, operation: Operation) -> bool:
-    """No call goes to a path such as /report if the base URL is already the whole address."""
-    if operation.method not in (None, "POST"):
-        return False
-    path = normalize_path(operation).rstrip("/")
-    urls = [base_url.url.rstrip("/") for base_url in contract.base_urls if base_url.url]
-    return not urls or any(url.endswith(path) or not url.endswith("/graphql") for url in urls)
-
-
-def _retries_anywhere(contract: Contract, own_policy: OperationPolicy) -> bool:
-    environments = ["", *(own.environment or "" for own in contract.policy.environments)]
-    retries = (contract.policy.for_environment(name).for_operation(own_policy).retry for name in environments)
-    return any(retry.max_retries and find_retried(contract, retry).may_follow_work for retry in retries)

@@ -14,7 +14,6 @@ from registry.design.record import message_retries
 from registry.design.record.contracts import BaseUrl, Contract
 from registry.design.record.events import Event
 from registry.design.record.operation_policies import find_operation
-from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.design.skeletons.further_metrics import list_further_metrics
 from registry.design.streams import is_stream
 from registry.design.writing import error_table
@@ -37,7 +36,6 @@ MAX_LISTED_URLS = 6
 register = template.Library()
 register.filter("pair_with", lambda headings, cells: zip(headings, cells, strict=True))
 register.filter("asks_for_safety", safety.is_asked)
-register.filter("repeats_mutations", repeats_mutations_by_accident)
 register.filter("explain_errors", wording.explain_errors)
 register.filter("as_graphql", find_graphql_names)
 register.filter("has_retries", repeated_writes.has_retries)

@@ -25,7 +25,6 @@ from tests.console.document.blocks import (
 )
 from tests.registry.formats.importers.documents.sample_documents import import_file
 
-WARNING = "Older SDKs retry mutations too."
 RETRY = {
     "max_retries": 2,
     "strategy": "explicit",
@@ -42,7 +41,7 @@ CONTRACT = {
     "policy": {"retry": RETRY},
 }
 SAFE_QUERY = {"operation": "find-card", "path": "/graphql", "idempotent": True}
-ACCIDENT = {"idempotent": False, "policy": {"retry": RETRY, "operations": [SAFE_QUERY]}}
+SAFE_PATH = {"idempotent": False, "policy": {"retry": RETRY, "operations": [SAFE_QUERY]}}
 
 
 def build_record(**fields):
@@ -77,18 +76,15 @@ def list_worst_cases(**fields):
 
 
 @pytest.mark.slow
-def test_a_signed_accident_is_named_and_repaired_with_one_button(catalog, ann, sign):
-    client = start_with(ann, **ACCIDENT)
-    assert f"api: {WARNING}" in submit(client)
+def test_a_signed_path_is_removed_with_one_button(catalog, ann, sign):
+    client = start_with(ann, **SAFE_PATH)
+    assert "The SDKs send each write once." in submit(client)
     sign(Review.objects.get())
-    assert WARNING in read_page(client)
     Window(client).type("contracts.0.expected_requests_per_minute", "60")
-    [finding] = [finding for finding in check(load_revision().record) if finding.code == "graphql-mutations-repeated"]
+    [finding] = [finding for finding in check(load_revision().record) if finding.code == "graphql-requests-unread"]
     assert run_command(client, "repair", finding.path, "Remove the paths")["state"] == "saved"
     assert not load_contract().retries_only_queries and not load_contract().policy.operations
     assert "Mutations. Worst case: 1 attempt" in read_page(client)
-    review = submit(client)
-    assert WARNING not in review and "The SDKs send each write once." in review
 
 
 @pytest.mark.slow
@@ -130,7 +126,7 @@ def test_paper_takes_missing_types_and_names_from_the_definition(db, listed):
 
 
 def test_pictures_give_mutations_no_retry_for_a_path():
-    assert list_worst_cases(**ACCIDENT) == {
+    assert list_worst_cases(**SAFE_PATH) == {
         "Other queries": "3",
         "Other mutations": "1",
         "Queries to /graphql": "3",

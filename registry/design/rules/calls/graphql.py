@@ -5,7 +5,6 @@ from ...record.contracts import Contract, Operation
 from ...record.documents import dump
 from ...record.findings import Repair, Severity
 from ...record.operation_policies import list_own_policies, normalize_path
-from ...record.repeats import repeats_mutations_by_accident
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 
@@ -21,11 +20,10 @@ def build_repair(contract: Contract, label: str = "Remove the paths") -> Repair:
 @merged_rule(
     "Queries and mutations are treated alike",
     on=Contract,
-    hints="graphql-mutations-repeated graphql-requests-unread graphql-setting-ignored",
+    hints="graphql-requests-unread graphql-setting-ignored",
 )
 def check_requests_read(scope: Scope[Contract]) -> MergedResults:
-    """All GraphQL operations are sent to one address. So settings for a path apply to every query and mutation. If
-    the path is marked as idempotent, older SDKs repeat mutations too.
+    """All GraphQL operations are sent to one address. So settings for a path apply to every query and mutation.
 
     Bad: the query search is marked as idempotent at /graphql. Good: search has no path, and is found by its name.
 
@@ -42,9 +40,6 @@ def check_requests_read(scope: Scope[Contract]) -> MergedResults:
             message = "Only an operation's type decides whether it is retried, whatever else is marked as safe."
             repair = build_repair(contract, "Remove the other answers")
             yield "graphql-setting-ignored", "idempotent", message, "Remove the other answers.", repair
-    elif repeats_mutations_by_accident(contract):
-        message = "Older SDKs retry mutations too, so one can be carried out several times."
-        yield "graphql-mutations-repeated", "idempotent", message, REMOVE_PATHS, build_repair(contract)
     elif by_path := list_own_policies(contract):
         operation, _ = by_path[0]
         message = f"The settings of {operation.name} apply to every call of {normalize_path(operation)[:100]}."

@@ -9,7 +9,6 @@ from registry.delivery.overrides import narrow_to_environment
 from registry.design.alerts.changes import list_alert_changes
 from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.design.quantities.plurals import format_count, join_words
-from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.models import Environment, Override, ScheduledRelease
 from registry.services.live.plans import obstacles, risks
 from registry.services.live.plans.plan import Ending, Plan, build_overlay
@@ -47,7 +46,7 @@ def list_notes(plan: Plan) -> list[Note]:
         )
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
-        notes += [*_describe_cancellation(plan), *_describe_repeated_mutations(plan), *_describe_unapplied(plan)]
+        notes += [*_describe_cancellation(plan), *_describe_unapplied(plan)]
         notes += [*_describe_retry_lists(plan), *_describe_shorter_attempts(plan)]
         notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
         notes += map(describe_reverted_override, plan.reverted_overrides)
@@ -58,15 +57,6 @@ def list_notes(plan: Plan) -> list[Note]:
     if plan.step.action == Action.APPROVE:
         notes.insert(0, _describe_approval(plan))
     return notes
-
-
-def _describe_repeated_mutations(plan: Plan) -> Iterator[Note]:
-    if plan.revision and plan.revision != plan.before.revision and plan.step.action != Action.APPROVE:
-        for contract in filter(repeats_mutations_by_accident, plan.revision.record.contracts):
-            yield Note(
-                f"In {plan.revision.version}, older SDKs can run a mutation of {contract.name} more than once.",
-                is_warning=True,
-            )
 
 
 def _describe_unapplied(plan: Plan) -> Iterator[Note]:

@@ -139,9 +139,7 @@ def _fit_override(plan: Plan, revision: Revision) -> None:
     assert plan.before.revision is not None
     patch = follow_operations(plan.before.revision.record, revision.record, patch)
     plan.after = replace(plan.after, patch=patch)
-    plan.overlay, conflicts = fit_override(
-        revision.record, plan.environment.slug, patch, made_for=plan.before.revision.record
-    )
+    plan.overlay, conflicts = fit_override(revision.record, plan.environment.slug, patch)
     name = "this version" if revision.approved_at is None else revision.version
     reason = f"Its values are part of {name}."
     if conflicts:

@@ -1,9 +1,7 @@
-"""What is wrong with a served design itself: it repeats mutations, or differs from what was observed."""
+"""What is wrong with a served design: its GraphQL errors are not counted, or it differs from what was observed."""
 
 from collections.abc import Iterator
-from functools import partial
 
-from registry.design.record.repeats import repeats_mutations_by_accident
 from registry.models.monitoring.conditions import Level
 from registry.models.monitoring.observations import SYMPTOMS, Observation
 from registry.services.monitoring.promises import service_levels, topics
@@ -15,18 +13,19 @@ TITLES = service_levels.TITLES | {"timeout": "The slowest calls take longer than
 
 
 def judge_design(evidence: Evidence) -> Iterator[Condition]:
-    condition = partial(Condition, environment_id=evidence.environment.pk)
-    repair = Step("Repair the design", evidence.build_path("design") + "#contracts")
     instances = Step("See the instances", evidence.build_path("live"))
-    advice = "Sign a version without the path that is marked as idempotent."
-    for contract in evidence.record.contracts:
-        name = contract.name or ""
-        if repeats_mutations_by_accident(contract):
-            title = f"With an older SDK, a mutation of {name} can run more than once"
-            yield condition(Kind.MUTATIONS, Level.ATTENTION, "Repeats writes", title, advice, repair, subject=name)
-        if name in evidence.http_only_contracts:
-            title = f"Only HTTP errors of {name} are counted"
-            yield condition(Kind.GRAPHQL_ERRORS, Level.NOT_SET_UP, "", title, "", instances, subject=name)
+    for name in evidence.http_only_contracts:
+        title = f"Only HTTP errors of {name} are counted"
+        yield Condition(
+            Kind.GRAPHQL_ERRORS,
+            Level.NOT_SET_UP,
+            "",
+            title,
+            "",
+            instances,
+            environment_id=evidence.environment.pk,
+            subject=name,
+        )
     for entry in evidence.differences:
         if not entry.is_accepted and (difference := _judge_difference(entry, evidence)):
             yield difference

@@ -34,7 +34,6 @@ class Kind(StrEnum):
     OVERRIDE = "override"
     DIFFERENCE = "difference"
     SYMPTOM = "symptom"
-    MUTATIONS = "mutations"
     GRAPHQL_ERRORS = "graphql_errors"
     JUDGEMENT = "judgement"
 

@@ -1113,9 +1113,9 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         },
         [
             (
-                "graphql-mutations-repeated",
+                "graphql-requests-unread",
                 "contracts[payments-api].idempotent",
-                "Older SDKs retry mutations too, so one can be carried out several times.",
+                "The settings of search apply to every call of /.",
                 "Remove the paths: the SDKs find an operation by its name.",
             )
         ],
