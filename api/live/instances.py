@@ -34,11 +34,7 @@ class InstanceReports(APIView):
         Send a report after each change and every `report_every_seconds`. After three missing reports the instance is
         silent. The header `X-Settings-Features` lists what the client obeys: `rollouts`, `operations`, `retry-budget`,
         `consecutive-failures`, `slow-calls`, `concurrent-calls`, `shared-limits`, `grants`, `calendar-day`,
-        `graphql`, `graphql-codes` and `graphql-always`. `signed-mode` says that it has no defaults of its own.
-        With `whole-calls`, `refused-calls`, `not-found-calls`, `credential-failures`, `consumer-state` and
-        `message-retries`, the answer says whether the registry takes `whole_calls`, `unserved`, `refused`, `not_found`,
-        `credential_failures`, the state of consumers, and `messages`. The last also says that it obeys the retries of
-        topics.
+        `graphql`, `graphql-codes`, `graphql-always` and `message-retries`.
         """
         report = bodies.parse_body(request, report_shapes.InstanceReport)
         by = request.user

@@ -28,7 +28,7 @@ class BreakerReport(Shape):
     """When it entered this state."""
     caller_timeout_ms: Total | None = None
     """After how long the service ends attempts itself, if it has ended many in a row too early for the breaker to
-    count them. Registries that don't return `accepts_caller_timeouts` refuse it.
+    count them.
     """
 
 
@@ -72,9 +72,7 @@ class CounterReport(Shape):
     failures: Total = 0
     """Calls that failed after all retries."""
     attempts: Total = 0
-    """Attempts, including retries. Without it, each call counts as one attempt. Registries that don't return
-    `accepts_attempts` refuse it.
-    """
+    """Attempts, including retries. Without it, each call counts as one attempt."""
     failed_attempts: Total = 0
     """Attempts that failed, even if a retry succeeded. Send it together with `attempts`."""
     retries: Total = 0
@@ -88,17 +86,17 @@ class CounterReport(Shape):
     `failures`, `refused` or `not_found`.
     """
     refused: Total | None = None
-    """Calls whose last answer was 401, 403 or 429. Only for registries that return `accepts_refused`."""
+    """Calls whose last answer was 401, 403 or 429."""
     not_found: Total | None = None
-    """Calls whose last answer was 404. Only for registries that return `accepts_not_found`."""
+    """Calls whose last answer was 404."""
     credential_failures: Total | None = None
     """Calls that weren't sent, because the service couldn't get its own credentials. They are among `calls` and
-    `failures`, but are no attempts. Only for registries that return `accepts_credential_failures`.
+    `failures`, but are no attempts.
     """
     latency: LatencyReport | None = None
-    """The duration of calls, without rejected ones. Registries that don't return `latency_buckets_ms` refuse it."""
+    """The duration of calls, without rejected ones."""
     whole_calls: WholeCallsReport | None = None
-    """What proposed timeouts rest on. Registries that don't return `accepts_whole_calls` refuse it."""
+    """What proposed timeouts rest on."""
 
 
 class ShareReport(Shape):
@@ -136,9 +134,7 @@ class MessageReport(Shape):
     dead: Total = 0
     """Messages that became dead letters."""
     postponed: Total = 0
-    """How often a message was put off without using a try. Only for registries that return `accepts_consumer_state`,
-    like the next two fields.
-    """
+    """How often a message was put off without using a try."""
     stuck_seconds: Total | None = None
     """For how long every message has been put off. Absent if the last one wasn't."""
     stuck_on: str | None = Field(default=None, pattern="^[a-z_]{1,40}$", examples=["database"])
@@ -163,7 +159,7 @@ class IntegrationReport(Shape):
     shares: dict[str, ShareReport] = Field(default={}, max_length=50)
     """The requests for shares by contract."""
     messages: list[MessageReport] = Field(default=[], max_length=MAX_MESSAGE_COUNTS)
-    """The totals by topic and group. Registries that don't return `accepts_messages` refuse it."""
+    """The totals by topic and group."""
 
 
 class InstanceReport(Shape):
@@ -179,12 +175,12 @@ class InstanceReport(Shape):
     """The status by integration."""
     unserved: dict[str, dict[str, CounterReport]] = Field(default={}, max_length=200)
     """Totals of the calls that had no settings, by the names of integration and contract that the service used. The
-    contract's name may be empty. Registries that don't return `accepts_whole_calls` refuse it.
+    contract's name may be empty.
     """
 
 
 class ReportTaken(Shape):
-    """The report was accepted."""
+    """The report was accepted. A client needn't read the fields `accepts_…`: the registry takes every part."""
 
     report_every_seconds: int = Field(ge=1)
     """When the next report is expected."""

@@ -29,13 +29,6 @@ SHARED_SLACK = OpenApiParameter(
     description="For `alertmanager` and `alertmanager-routes`: whether Slack routes also send to the webhook "
     "in the secret `slack`.",
 )
-SEND_TO_REGISTRY = OpenApiParameter(
-    "send_to_registry",
-    str,
-    enum=["true", "false"],
-    deprecated=True,
-    description="Has no effect, because the registry always gets the alerts.",
-)
 ENVIRONMENT = OpenApiParameter(
     "environment",
     str,
@@ -56,7 +49,7 @@ described_file = partial(
     "not-found",
     "invalid",
     "not-acceptable",
-    parameters=(SHARED_SLACK, ENVIRONMENT, SEND_TO_REGISTRY, IF_NONE_MATCH, ETAG),
+    parameters=(SHARED_SLACK, ENVIRONMENT, IF_NONE_MATCH, ETAG),
     media_types=MEDIA_TYPES,
     not_modified=True,
     tags=["monitoring"],

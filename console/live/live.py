@@ -213,8 +213,7 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         action_result = effects.describe_result(selected.release, last_hour, _find_opening(breakers.get(name, [])))
         contracts.append((name, breakers.get(name, []), sums, action_result))
     lines = board.list_instance_statuses(integration, environment, selected.release, limit=widen(MAX_INSTANCES) + 1)
-    has_signed_mode = any(line.report.instance.is_in_signed_mode for line in lines)
-    unserved = days.list_unserved_contracts(integration, environment, after=hour_ago) if has_signed_mode else set()
+    unserved = days.list_unserved_contracts(integration, environment, after=hour_ago) if lines else set()
     return {
         "unknown_contracts": sorted(unserved - {*served_contracts, *breakers, *minutes_by_contract}),
         "headline": _describe_uptake(selected, selected.release) if selected.release else None,

@@ -1,4 +1,4 @@
-"""The settings that older clients ignore. A client names those that it obeys in `X-Settings-Features`."""
+"""The settings that a client may ignore. A client names those that it obeys in `X-Settings-Features`."""
 
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
@@ -6,18 +6,11 @@ from typing import Any
 ROLLOUTS, GRANTS, GRAPHQL = "rollouts", "grants", "graphql"
 LAST_REPORT = "last-report"
 """Not a setting: a process that ends normally names it in its last report."""
-SIGNED_MODE = "signed-mode"
-"""Not a setting: the instance adds nothing of its own where the design is blank."""
-REFUSED_CALLS = "refused-calls"
-NOT_FOUND_CALLS = "not-found-calls"
-CREDENTIAL_FAILURES = "credential-failures"
-"""Not a setting: the instance asks whether it may report how many calls failed for lack of its own credentials."""
-WHOLE_CALLS = "whole-calls"
-"""Not a setting: the instance can time calls to the end of their body, and asks whether it may report that."""
 MESSAGE_RETRIES = "message-retries"
-"""The instance obeys the retries of topics, and asks whether it may report its messages."""
-CONSUMER_STATE = "consumer-state"
-"""Not a setting: the instance asks whether it may report that it is stuck, and which group processed a redrive."""
+"""The instance obeys the retries of topics."""
+WHOLE_CALLS, REFUSED_CALLS, NOT_FOUND_CALLS = "whole-calls", "refused-calls", "not-found-calls"
+CREDENTIAL_FAILURES, CONSUMER_STATE = "credential-failures", "consumer-state"
+"""Not settings: with these five, the SDKs of release 0.12.0 ask whether the registry takes those parts of a report."""
 GRAPHQL_ALWAYS = "graphql-always"
 """The instance reads GraphQL wherever that is the protocol. With only "graphql", it needs `retries_only_queries`."""
 SETTINGS = {
@@ -38,7 +31,7 @@ def parse_features(header: str) -> frozenset[str]:
     """Return the known features in a header."""
     names = frozenset(name.strip() for name in header.split(","))
     reporting = {LAST_REPORT, WHOLE_CALLS, REFUSED_CALLS, NOT_FOUND_CALLS, CREDENTIAL_FAILURES, CONSUMER_STATE}
-    return names & {ROLLOUTS, GRANTS, SIGNED_MODE, MESSAGE_RETRIES, GRAPHQL_ALWAYS, *reporting, *SETTINGS}
+    return names & {ROLLOUTS, GRANTS, MESSAGE_RETRIES, GRAPHQL_ALWAYS, *reporting, *SETTINGS}
 
 
 def has_newer_settings(settings: Mapping[str, Any]) -> bool:

@@ -46,7 +46,7 @@ class FleetState(Enum):
     RECOVERING = auto()
     """An instance isn't back after an outage, and may be sending at its pace. There are no grants."""
     MIXED = auto()
-    """An instance has an older SDK, which keeps its pace whatever the others send. There are no grants."""
+    """An instance doesn't obey grants, so it keeps its pace whatever the others send. There are no grants."""
     OVERLOADED = auto()
     """The last minute's demand is above the limit. Grants follow the shares."""
     BUSY = auto()

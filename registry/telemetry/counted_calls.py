@@ -45,7 +45,7 @@ class CountedCalls:
     cancelled: int = 0
     own_timeout_ms: int | None = None
     mixed: Buckets = field(default_factory=dict)
-    """The durations from telemetry and older SDKs, which don't tell successes from failures."""
+    """The durations from telemetry and from reports without `whole_calls`, which don't tell successes from failures."""
     active_minutes: int = 1
     busiest_minute: int = 0
     busiest_day: int = 0
@@ -133,7 +133,7 @@ class CountedCalls:
         doubts = []
         if self.may_stop_at_headers:
             calls = format_count(self.mixed_calls, "call")
-            doubts.append(f"For {calls}, an older client may have stopped timing at the headers, so more may fail.")
+            doubts.append(f"For {calls}, the client may have stopped timing at the headers, so more may fail.")
         if self.longest_open_ms > max(limit_ms, self.slowest_success_ms):
             doubts.append(f"A response was still being read after {format_ms(self.longest_open_ms)}.")
         return doubts

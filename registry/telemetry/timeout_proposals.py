@@ -95,7 +95,7 @@ def _find_obstacle(setting: Setting, affected: list[CountedCalls], timed: list[C
     if unbounded := [counted.label for counted in timed if counted.slowest_ms >= DAY_MS]:
         return f"No timeout is proposed, because the slowest calls in {join_words(unbounded)} have no known duration."
     if setting != READ and any(counted.may_stop_at_headers for counted in affected):
-        return "No total timeout is proposed, because an older SDK reported some of these calls. Update that SDK."
+        return "No total timeout is proposed, because some calls weren't timed to the end of their response."
     return ""
 
 

@@ -32,8 +32,6 @@ def start(command: list[str], folder: Path, mode: str, **variables: str) -> str:
         ("signed", " Off ", "started in OFF without threads"),
         ("signed", "", "Set registry.url"),
         ("of", "", 'the mode must be signed or off, not "of"'),
-        ("full", "", "the mode full is gone"),
-        ("", "full", "the mode full is gone"),
     ],
 )
 def test_only_off_starts_without_a_url(

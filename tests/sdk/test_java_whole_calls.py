@@ -82,12 +82,7 @@ def run(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
     calls = [{"client": client, "scenario": scenario} for client, scenario in list_calls(*CLIENTS_BY_SCENARIO)]
     (folder / "calls.json").write_text(json.dumps(calls))
     with Registry() as registry, (folder / "log").open("w") as log:
-        registry.report_answer = {
-            "report_every_seconds": 1,
-            "latency_buckets_ms": LATENCY_BUCKETS_MS,
-            "accepts_whole_calls": True,
-            "warnings": [WARNING],
-        }
+        registry.report_answer = {"report_every_seconds": 1, "warnings": [WARNING]}
         with subprocess.Popen([*command, registry.url, TOKEN], cwd=folder, stdout=subprocess.PIPE, stderr=log) as java:
             watchdog = threading.Timer(150, java.kill)
             watchdog.start()
@@ -97,7 +92,6 @@ def run(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
             lines += java.stdout.readlines()
             watchdog.cancel()
         assert java.returncode == 0, (folder / "log").read_text()[-3_000:]
-        assert "whole-calls" in registry.features
         return Run([json.loads(line) for line in lines], registry.reports, (folder / "log").read_text())
 
 

@@ -112,7 +112,7 @@ def record_report(letter_ids: Collection[int], at: datetime) -> int:
 
 
 def record_return(attempt: RedriveAttempt, locked_letter: DeadLetter, at: datetime) -> None:
-    """A failure of the group outweighs an earlier report, which may have come from another group's older SDK."""
+    """A failure of the group outweighs an earlier report, which may have come from another group without naming it."""
     is_overruled = locked_letter.state == State.RESOLVED and bool(attempt.group_hash)
     if is_overruled or locked_letter.state in (State.PUBLISHED, State.UNCERTAIN, State.PRESUMED_RESOLVED):
         ledger.move(locked_letter, State.RETURNED, reason="It failed again.", at=at)

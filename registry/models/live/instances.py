@@ -8,7 +8,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Func, Q
 
-from registry.delivery.features import LAST_REPORT, SIGNED_MODE
+from registry.delivery.features import LAST_REPORT
 
 from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment, System
@@ -30,7 +30,7 @@ class Instance(models.Model):
     sdk = models.CharField(max_length=200)
     follows_rollouts = models.BooleanField(default=False, db_default=False)
     features = ArrayField(models.TextField(), default=list, db_default=[])
-    """From `registry.delivery.features`: the settings that it obeys, its mode, and whether it has ended."""
+    """From `registry.delivery.features`: the settings that it obeys, and whether it has ended."""
     started_at = models.DateTimeField()
     seen_at = models.DateTimeField()
     """Up to ten minutes before its last report."""
@@ -45,10 +45,6 @@ class Instance(models.Model):
 
     def __str__(self) -> str:
         return self.name
-
-    @property
-    def is_in_signed_mode(self) -> bool:
-        return SIGNED_MODE in self.features
 
 
 HAS_ENDED = Q(instance__features__contains=[LAST_REPORT])

@@ -43,7 +43,7 @@ PERCENTILES = {"p50_ms": 50, "p99_ms": 99}
 Values = dict[str, float | None]
 Figures = dict[str, float | str | None]
 """Values with the percentiles in words."""
-# SDKs report their slowest success. Of failures, and of the calls of older SDKs, only the bucket is known.
+# SDKs report their slowest success. Of failures, and of reports without `whole_calls`, only the bucket is known.
 _SLOWEST_OF_DAYS = f"""
     SELECT max(greatest(slowest_success_ms, longest_open_ms, (
         SELECT max(coalesce(high, 'Infinity'))

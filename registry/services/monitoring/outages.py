@@ -102,7 +102,7 @@ class Caller:
         own_ms = self.timeouts.own_ms
         if self.timeouts.ending_own_ms or not own_ms or not self.timeouts.expire_repeatedly:
             return self.timeouts.ending_own_ms
-        # Older SDKs only judge a call's last attempt. But a total timeout can't have ended the earlier ones.
+        # A client may only judge a call's last attempt. But a total timeout can't have ended the earlier ones.
         if all(timeout.name == "total" and timeout.ms > own_ms for timeout in self._find_signed_timeouts()):
             return own_ms
         return None
@@ -133,7 +133,7 @@ class Caller:
         ):
             return (
                 f"The live version has no contract {self.reading.contract}, but the service calls it. "
-                "The calls are still sent, so check the provider. Only an older SDK in the mode full refuses them."
+                "The calls are still sent, so check the provider."
             )
         if own_ms := self.ending_own_timeout_ms:
             return f"Calls hit the service's own timeout of {format_ms(own_ms)}."

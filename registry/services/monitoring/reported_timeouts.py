@@ -11,7 +11,7 @@ from registry.models.live.instances import SILENT_AFTER
 from registry.telemetry.current import WINDOW_S
 from registry.telemetry.expired_timeouts import FailedCalls
 
-# Older SDKs only name a timeout that keeps ending calls, and do so beside the breaker.
+# A client without `whole_calls` only names a timeout that keeps ending calls, and does so beside the breaker.
 _TIMEOUTS = """
     SELECT integration_id, environment_id, contract, min(own_ms) AS own_ms,
         min(own_ms) FILTER (WHERE ends_calls) AS ending_own_ms,

@@ -61,9 +61,11 @@ class Bench:
         reports = self.registry.reports
         return dict(reports[-1]["integrations"].get(INTEGRATION, {})) if reports else {}
 
-    def stop_and_read_counters(self) -> dict[str, Any]:
+    def stop_and_read_counters(self, *, is_unserved: bool = False) -> dict[str, Any]:
         """Stop the SDK, and return the contract's counters in its last report."""
         self.harness.query("stop")
+        if is_unserved:
+            return dict(self.registry.reports[-1]["unserved"][INTEGRATION]["payments-api"])
         return dict(self.get_last_report()["counters"]["payments-api"])
 
     def change(self, number: int, **changes: Any) -> None:

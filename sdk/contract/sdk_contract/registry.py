@@ -135,7 +135,6 @@ class Registry(Serving):
         self.features = ""
         """The header X-Settings-Features of the last report."""
         self.report_answer: dict[str, Any] = {"report_every_seconds": 30}
-        """Add `latency_buckets_ms` to receive the duration of calls, and `accepts_attempts` for the attempts."""
         self.report_after_s = 0.0
         self.resolved: list[dict[str, Any]] = []
         self.resolved_status = 200

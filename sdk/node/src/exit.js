@@ -3,10 +3,7 @@
 /** Sends the last reports of a process that exits without closing its registries, as by `process.exit()`. */
 const { Worker } = require("./builtins.js").workerThreads;
 
-/**
- * `fullBodies` have the optional fields. The first one whose key is true in the registry's answer is sent afterwards.
- * @typedef {{ url: string, init: RequestInit, fullBodies?: Record<string, string> }} LastRequest
- */
+/** @typedef {{ url: string, init: RequestInit }} LastRequest */
 /** @typedef {{ request: LastRequest, warn: (message: string) => void }} LastReport */
 
 const LAST_REPORT_MS = 2_000;
@@ -14,12 +11,8 @@ const [PENDING, TAKEN, FAILED] = [0, 1, 2];
 // The main thread does no more I/O at exit. The code is text, so that it survives bundlers.
 const SENDER = `
   const { requests, states } = require("node:worker_threads").workerData;
-  requests.forEach(async ({ url, init, fullBodies }, index) => {
-    const send = (body) => fetch(url, { ...init, body }).catch(() => undefined);
-    let response = await send(init.body);
-    const reply = fullBodies && (await response?.json().catch(() => undefined));
-    const accepted = reply && Object.keys(fullBodies).find((key) => reply[key] === true);
-    if (accepted) response = await send(fullBodies[accepted]);
+  requests.forEach(async ({ url, init }, index) => {
+    const response = await fetch(url, init).catch(() => undefined);
     Atomics.store(states, index, response?.ok ? ${TAKEN} : ${FAILED});
     Atomics.notify(states, index);
   });

@@ -3,12 +3,11 @@
 /** @import { Contract, Limit } from "./api.js" */
 /** @import { Period } from "./breaker.js" */
 /** @import { Shortage } from "./share.js" */
-/** @import { OptionalFields } from "./tally.js" */
 const { CircuitBreaker } = require("./breaker.js");
 const { CircuitOpenError, LimitReachedError } = require("./errors.js");
 const { Share } = require("./share.js");
 const { ShortAttempts } = require("./short-attempts.js");
-const { Tally, addTotals } = require("./tally.js");
+const { Tally } = require("./tally.js");
 const { Trials } = require("./trials.js");
 const { WaitQueue } = require("./wait-queue.js");
 const { SlidingWindow } = require("./window.js");
@@ -52,7 +51,11 @@ class Gate {
 
   /** The totals of all calls, with or without settings. */
   get counters() {
-    return addTotals(this.served.counters, this.unserved.counters);
+    const totals = { ...this.served.counters };
+    for (const name of /** @type {(keyof typeof totals)[]} */ (Object.keys(totals))) {
+      totals[name] += this.unserved.counters[name];
+    }
+    return totals;
   }
 
   get hasSharedLimits() {
@@ -163,12 +166,10 @@ class Gate {
     if (isShort && this.#shortAttempts.count(now - startedAt, isCancelled, now)) this.#onChange();
   }
 
-  /** @param {OptionalFields} fields */
-  reportBreaker(fields) {
+  reportBreaker() {
     const now = performance.now();
-    const breaker = { state: this.breaker.state(now), since: this.breaker.since };
-    if (!fields.callerTimeouts) return breaker;
-    return { ...breaker, caller_timeout_ms: this.#shortAttempts.report(now) };
+    const state = this.breaker.state(now);
+    return { state, since: this.breaker.since, caller_timeout_ms: this.#shortAttempts.report(now) };
   }
 
   /** Returns whether the retry budget allows another retry, and counts it if so. */
@@ -181,12 +182,6 @@ class Gate {
     if (this.#budgetRetries.total(now, BUDGET_WINDOW_SECONDS) >= allowed) return false;
     this.#budgetRetries.add(now, BUDGET_WINDOW_SECONDS);
     return true;
-  }
-
-  /** @param {OptionalFields} fields @param {boolean} isLast */
-  report(fields, isLast) {
-    const totals = this.served.report(fields, isLast);
-    return fields.mergesUnserved ? addTotals(totals, this.unserved.report(fields, isLast)) : totals;
   }
 
   reportShare() {

@@ -2,7 +2,6 @@
 
 /** @import * as api from "./api.js" */
 /** @import { ConsumerGroups } from "./consumer-groups.js" */
-/** @import { OptionalFields } from "./tally.js" */
 const { createAxios, requireRecentAxios } = require("./axios.js");
 const { Consumer } = require("./consumer.js");
 const { NoSettingsError, describe } = require("./errors.js");
@@ -203,34 +202,29 @@ class Integration {
     this.#logger.warn(`integration-registry: ${this.name}: ${message}`);
   }
 
-  /** Returns this integration's part of an instance report. @param {OptionalFields} fields */
-  report(fields, isLast = false) {
+  /** Returns this integration's part of an instance report. */
+  report(isLast = false) {
     const releaseSettings = this.#settings?.release ? this.#settings : undefined;
     const gates = [...this.#gates.values()].filter((gate) => this.#settings?.contracts.has(gate.name));
-    const countedGates = [...gates, ...this.#listLostGates(fields)].slice(0, MAX_REPORTED_CONTRACTS);
+    const countedGates = [...gates, ...this.#listLostGates()].slice(0, MAX_REPORTED_CONTRACTS);
     const sharingGates = gates.filter((gate) => gate.hasSharedLimits);
     const shares = sharingGates.map((gate) => [gate.name, { ...gate.reportShare(), is_last: isLast }]);
-    const messages = fields.messages ? this.messageCounts.report(fields.consumerState) : [];
+    const messages = this.messageCounts.report();
     return {
       release: releaseSettings?.release ?? null,
       content_hash: releaseSettings?.contentHash ?? null,
       applied_at: releaseSettings ? this.#appliedAt : null,
       refused: this.#refusal ?? null,
-      breakers: Object.fromEntries(gates.map((gate) => [gate.name, gate.reportBreaker(fields)])),
-      counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.report(fields, isLast)])),
+      breakers: Object.fromEntries(gates.map((gate) => [gate.name, gate.reportBreaker()])),
+      counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.served.report(isLast)])),
       ...(messages.length > 0 && { messages }),
       ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
     };
   }
 
-  /**
-   * Returns the called contracts that the settings lack, unless the registry would refuse their names.
-   * @param {OptionalFields} fields
-   */
-  #listLostGates({ mergesUnserved }) {
-    const calledGates = [...this.#gates.values()].filter(
-      ({ name, served, unserved }) => name && (served.hasCalls || (mergesUnserved && unserved.hasCalls)),
-    );
+  /** Returns the called contracts that the settings lack, unless the registry would refuse their names. */
+  #listLostGates() {
+    const calledGates = [...this.#gates.values()].filter(({ name, served }) => name && served.hasCalls);
     const lostGates = calledGates.filter(({ name }) => !this.#settings?.contracts.has(name));
     return lostGates.filter(({ name }) => name.length <= MAX_CONTRACT_NAME_LENGTH);
   }

@@ -94,15 +94,14 @@ class MessageCounts {
     entry.expiryMs = STUCK_EXPIRY_MS;
   }
 
-  report(withState = false) {
+  report() {
     if (this.#entries.size > MAX_ENTRIES && !this.#hasWarned) {
       this.#hasWarned = true;
       this.#warn(`messages are only reported for ${MAX_ENTRIES} pairs of topic and group`);
     }
     return [...this.#entries.values()]
       .slice(0, MAX_ENTRIES)
-      .filter((entry) => withState || Object.values(entry.totals).some(Boolean))
-      .map((entry) => ({ ...entry.reader, ...entry.totals, ...(withState && entry.reportState()) }));
+      .map((entry) => ({ ...entry.reader, ...entry.totals, ...entry.reportState() }));
   }
 
   /** @param {string} topic @param {string} group */

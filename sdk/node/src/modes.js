@@ -3,9 +3,6 @@
 /** Reads the option `mode` and the variable REGISTRY_MODE. */
 /** @import { Logger, Mode } from "./api.js" */
 
-const FULL_IS_GONE =
-  "the mode full is gone: remove the mode, and sign the timeouts and tracing headers that you relied on, " +
-  "or set them in your client";
 let hasWarned = false;
 
 /**
@@ -16,7 +13,6 @@ function chooseMode({ mode: option, logger = console }) {
   const variable = normalize(process.env.REGISTRY_MODE) || "signed";
   if (variable === "off") return "off";
   const mode = normalize(option ?? "signed");
-  if (mode === "full" || (variable === "full" && mode !== "off")) throw new TypeError(FULL_IS_GONE);
   if (mode !== "signed" && mode !== "off") throw new TypeError(`mode is "${option}"; it must be signed or off`);
   if (variable !== "signed" && !hasWarned) {
     hasWarned = true;

@@ -10,8 +10,7 @@ const { SDK } = require("./version.js");
 
 const FEATURES =
   "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, " +
-  "grants, calendar-day, whole-calls, refused-calls, message-retries, consumer-state, graphql, credential-failures, " +
-  "graphql-codes, graphql-always, signed-mode, not-found-calls";
+  "grants, calendar-day, message-retries, graphql, graphql-codes, graphql-always";
 const MAX_BODY_BYTES = 2_000_000;
 const TIMEOUT_MS = 10_000;
 // Proxies that compress a response change its ETag.

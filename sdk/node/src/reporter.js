@@ -3,24 +3,15 @@
 /** @import { Follower } from "./follower.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Remote } from "./remote.js" */
-/** @import { OptionalFields } from "./tally.js" */
-const { isDeepStrictEqual } = require("./builtins.js").util;
 const { describe } = require("./errors.js");
 const { LAST_REPORT_MS } = require("./exit.js");
 const { StatusError, getRequestedWaitMs } = require("./remote.js");
 const { Schedule } = require("./schedule.js");
-const { LATENCY_BUCKETS_MS } = require("./tally.js");
 const { Backoff, pickBetween, waitAtMost } = require("./timing.js");
 const { UnservedCalls } = require("./unserved.js");
 const { SDK } = require("./version.js");
 
 const GATHER_MS = 50;
-const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false, wholeCalls: false };
-const WITH_WHOLE_CALLS = { latency: true, attempts: true, callerTimeouts: true, wholeCalls: true };
-const WITH_MESSAGES = { ...WITH_WHOLE_CALLS, refused: true, messages: true };
-const WITH_CONSUMER_STATE = { ...WITH_MESSAGES, consumerState: true };
-const WITH_CREDENTIAL_FAILURES = { ...WITH_CONSUMER_STATE, credentialFailures: true };
-const WITH_NOT_FOUND = { ...WITH_CREDENTIAL_FAILURES, notFound: true };
 const MAX_WARNINGS = 200;
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
@@ -30,8 +21,6 @@ class Reporter {
   #followers;
   #identity;
   #backoff = new Backoff();
-  /** @type {OptionalFields} */
-  #fields = NO_OPTIONAL_FIELDS;
   #isFailing = false;
   #unserved = new UnservedCalls();
   #loggedWarnings = new Set();
@@ -56,7 +45,7 @@ class Reporter {
   /** Stops the regular reports, and sends a last one. It gives up after two seconds. */
   async close() {
     const lastReport = this.schedule.stop().then(async () => {
-      await this.#sendLastReport();
+      if (this.#listAnswered().length) await this.#send(true);
       return true;
     });
     try {
@@ -72,33 +61,15 @@ class Reporter {
     if (!integration) return undefined;
     const request = this.#remote.describePost("instances", this.#buildReport(true), !process.exitCode);
     if (!request) integration.warn("the latest calls are not counted: with a dispatcher, await close() before exiting");
-    const fullBodies = this.#fields.wholeCalls
-      ? undefined
-      : {
-          accepts_not_found: JSON.stringify(this.#buildReport(true, WITH_NOT_FOUND)),
-          accepts_credential_failures: JSON.stringify(this.#buildReport(true, WITH_CREDENTIAL_FAILURES)),
-          accepts_consumer_state: JSON.stringify(this.#buildReport(true, WITH_CONSUMER_STATE)),
-          accepts_messages: JSON.stringify(this.#buildReport(true, WITH_MESSAGES)),
-          accepts_refused: JSON.stringify(this.#buildReport(true, { ...WITH_WHOLE_CALLS, refused: true })),
-          accepts_whole_calls: JSON.stringify(this.#buildReport(true, WITH_WHOLE_CALLS)),
-        };
-    return request && { request: { ...request, fullBodies }, warn: integration.warn.bind(integration) };
+    return request && { request, warn: integration.warn.bind(integration) };
   }
 
   /** @param {boolean} isLast */
-  #buildReport(isLast, fields = this.#fields) {
-    const reports = this.#listServed().map((integration) => [integration.name, integration.report(fields, isLast)]);
+  #buildReport(isLast) {
+    const reports = this.#listServed().map((integration) => [integration.name, integration.report(isLast)]);
     const integrations = [...this.#followers.values()].map((follower) => follower.integration);
-    const unserved = fields.wholeCalls ? this.#unserved.report(integrations, fields, isLast) : undefined;
+    const unserved = this.#unserved.report(integrations, isLast);
     return { ...this.#identity, integrations: Object.fromEntries(reports), unserved };
-  }
-
-  async #sendLastReport() {
-    if (!this.#listAnswered().length) return;
-    const oldFields = this.#fields;
-    await this.#send(true);
-    // A short job only learns from this answer which fields the registry accepts.
-    if (!isDeepStrictEqual(oldFields, this.#fields)) await this.#send(true);
   }
 
   async #report() {
@@ -114,7 +85,6 @@ class Reporter {
         integration.warn(`the report failed: ${describe(error)}`);
       }
       this.#isFailing = true;
-      this.#fields = { ...NO_OPTIONAL_FIELDS, mergesUnserved: this.#fields.mergesUnserved };
       this.schedule.pause(this.#backoff.next(getRequestedWaitMs(error)));
       this.reportSoon();
     }
@@ -125,18 +95,6 @@ class Reporter {
     const servedIntegrations = this.#listServed();
     const reply = await this.#remote.post("instances", this.#buildReport(isLast), isLast);
     for (const integration of servedIntegrations) integration.acceptShares(reply.shares?.[integration.name]);
-    this.#fields = {
-      latency: String(reply.latency_buckets_ms) === String(LATENCY_BUCKETS_MS),
-      attempts: reply.accepts_attempts === true,
-      callerTimeouts: reply.accepts_caller_timeouts === true,
-      wholeCalls: reply.accepts_whole_calls === true,
-      refused: reply.accepts_refused === true,
-      notFound: reply.accepts_not_found === true,
-      credentialFailures: reply.accepts_credential_failures === true,
-      messages: reply.accepts_messages === true,
-      consumerState: reply.accepts_consumer_state === true,
-      mergesUnserved: reply.accepts_whole_calls !== true,
-    };
     for (const integration of servedIntegrations) await this.#reportResolved(integration);
     if (Array.isArray(reply.warnings)) this.#logOnce(reply.warnings.map(String));
     return Math.min(Math.max(Number(reply.report_every_seconds) || 30, 1), 3_600);
@@ -168,7 +126,7 @@ class Reporter {
       const batch = resolvedAttempts.slice(0, MAX_ATTEMPTS_PER_REQUEST);
       for (const group of new Set(batch.map((resolution) => resolution.group))) {
         const attempts = batch.filter((resolution) => resolution.group === group).map(({ attempt }) => attempt);
-        const report = { integration: name, attempts, group: this.#fields.consumerState ? group : undefined };
+        const report = { integration: name, attempts, group };
         await this.#remote.post("dead-letters/resolved", report).catch((error) => {
           const isPermanent = error instanceof StatusError && [404, 422].includes(error.status);
           if (!isPermanent) throw error;

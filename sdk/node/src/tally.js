@@ -5,20 +5,6 @@ const OWN_TIMEOUT_REPORTED_MS = 300_000;
 const REFUSALS = [401, 403, 429];
 const MAX_OPEN_BODIES = 2_000;
 
-/**
- * What the registry accepts in reports.
- * @typedef {object} OptionalFields
- * @property {boolean} latency
- * @property {boolean} attempts
- * @property {boolean} callerTimeouts
- * @property {boolean} wholeCalls
- * @property {boolean} [refused]
- * @property {boolean} [notFound]
- * @property {boolean} [credentialFailures]
- * @property {boolean} [messages]
- * @property {boolean} [consumerState]
- * @property {boolean} [mergesUnserved] whether it is an older one, which gets calls without settings among the others
- */
 /** @typedef {"succeeded" | "rescued" | "failed"} Ending */
 
 /** The totals of a contract's calls. */
@@ -107,20 +93,21 @@ class Tally {
     this.#openBodies.delete(body);
   }
 
-  /** @param {OptionalFields} fields @param {boolean} isLast */
-  report(fields, isLast) {
+  /** @param {boolean} isLast */
+  report(isLast) {
     const longestOpenMs = Math.max(0, ...[...this.#openBodies].map((body) => body.review(isLast)));
     const { attempts, failedAttempts, ...counters } = this.counters;
     return {
       ...counters,
       failures: counters.failures + this.#bodyFailures,
       timeouts: counters.timeouts + this.#bodyTimeouts,
-      ...(fields.attempts && { attempts, failed_attempts: failedAttempts }),
-      ...(fields.refused && { refused: this.#refused }),
-      ...(fields.notFound && { not_found: this.#notFound }),
-      ...(fields.credentialFailures && { credential_failures: this.#credentialFailures }),
-      ...(fields.latency && { latency: { buckets: [...this.#latency], sum_ms: Math.round(this.#sumMs) } }),
-      ...(fields.wholeCalls && { whole_calls: this.#reportWholeCalls(longestOpenMs) }),
+      attempts,
+      failed_attempts: failedAttempts,
+      refused: this.#refused,
+      not_found: this.#notFound,
+      credential_failures: this.#credentialFailures,
+      latency: { buckets: [...this.#latency], sum_ms: Math.round(this.#sumMs) },
+      whole_calls: this.#reportWholeCalls(longestOpenMs),
     };
   }
 
@@ -157,14 +144,4 @@ function findBucket(ms) {
   return bucket;
 }
 
-/** Adds two sets of totals that have the same shape. @template T @param {T} first @param {any} second @returns {T} */
-function addTotals(first, second) {
-  if (typeof first === "number") return first + second;
-  const sums = Object(Array.isArray(first) ? [] : {});
-  for (const name in first) sums[name] = addTotals(first[name], second[name]);
-  return sums;
-}
-
-exports.addTotals = addTotals;
-exports.LATENCY_BUCKETS_MS = LATENCY_BUCKETS_MS;
 exports.Tally = Tally;

@@ -1,5 +1,5 @@
 /** @import { Integration } from "./integration.js" */
-/** @import { OptionalFields, Tally } from "./tally.js" */
+/** @import { Tally } from "./tally.js" */
 
 const MAX_PAIRS = 50;
 const REPORTABLE_NAME = /^[^\p{Cc}\p{Cs}]{0,100}$/u;
@@ -10,12 +10,12 @@ class UnservedCalls {
   #admitted = new Set();
   #hasWarned = false;
 
-  /** @param {Integration[]} integrations @param {OptionalFields} fields @param {boolean} isLast */
-  report(integrations, fields, isLast) {
+  /** @param {Integration[]} integrations @param {boolean} isLast */
+  report(integrations, isLast) {
     const reports = [];
     for (const integration of integrations) {
       const gates = integration.listUnservedGates().filter((gate) => this.#admit(integration, gate));
-      const counters = gates.map(({ name, unserved }) => [name ?? "", unserved.report(fields, isLast)]);
+      const counters = gates.map(({ name, unserved }) => [name ?? "", unserved.report(isLast)]);
       if (counters.length) reports.push([integration.name, Object.fromEntries(counters)]);
     }
     return reports.length ? Object.fromEntries(reports) : undefined;

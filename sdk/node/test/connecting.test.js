@@ -80,13 +80,18 @@ test("an operation forbids repeats for a client without any address", async () =
   assert.equal((await client("v1/orders", { method: "PUT" })).verdict.attempts, 2);
 });
 
-test("calls of unknown contracts are counted within a report's limits", async (t) => {
+test("calls of contracts that a release took away are counted within a report's limits", async (t) => {
   t.mock.method(console, "warn", () => {});
-  const integration = follow({});
   const names = Array.from({ length: 60 }, (_, number) => `api-${number}`);
+  const longName = "x".repeat(101);
+  const registry = new OfflineRegistry({});
+  const integration = registry.follow("orders");
+  for (const some of [[longName, ...names.slice(0, 30)], names.slice(30), ["api"]]) {
+    registry.change("orders", { contracts: Object.fromEntries(some.map((name) => [name, {}])) });
+  }
   const fail = async () => new Response("", { status: 500 });
-  for (const name of ["x".repeat(101), ...names, "api"]) await integration.http(name, { fetch: fail })("/");
-  const { counters } = integration.report({ mergesUnserved: true });
+  for (const name of [longName, ...names, "api"]) await integration.http(name, { fetch: fail })("http://a.invalid/");
+  const { counters } = integration.report();
   assert.deepEqual(Object.keys(counters), ["api", ...names.slice(0, 49)]);
   assert.equal(counters["api-0"].failures, 1);
 });

@@ -184,7 +184,7 @@ test("a wait that another instance took over ends after a minute of other result
   let skippedMs = 0;
   const startedAt = performance.now();
   t.mock.method(performance, "now", () => startedAt + skippedMs);
-  const readObstacle = () => shop.messageCounts.report(true)[0].stuck_on;
+  const readObstacle = () => shop.messageCounts.report()[0].stuck_on;
   await billing.receive(pool, buildMessage(), () => Promise.reject(new TryLater("closed")));
   skippedMs = 59_000;
   await billing.receive(pool, buildMessage({ messageId: "2" }), bill);

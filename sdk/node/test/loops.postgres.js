@@ -179,7 +179,7 @@ test("a group without offsets waits for the database before it joins, and can be
   const { consumer, registry } = createConsumer();
   t.mock.method(pool, "connect", () => Promise.reject(new Error("refused")));
   const running = consumer.runKafka(buildKafka(), { bootstrapBrokers: [] }, pool, succeed);
-  await waitUntil(() => registry.follow("shop").messageCounts.report(true)[0]?.stuck_on === "database");
+  await waitUntil(() => registry.follow("shop").messageCounts.report()[0]?.stuck_on === "database");
   consumer.stop();
   await running;
 });

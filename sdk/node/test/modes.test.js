@@ -46,7 +46,7 @@ test("the option wins unless the variable says off, and an unknown variable warn
     [undefined, " ", "signed"],
     [undefined, " Signed ", "signed"],
     ["OFF ", "signed", "off"],
-    ["full", "off", "off"],
+    ["observe", "off", "off"],
     ["signed", "OFF", "off"],
     [undefined, "observe", "signed"],
     ["signed", "observe", "signed"],
@@ -55,12 +55,6 @@ test("the option wins unless the variable says off, and an unknown variable warn
     assert.equal((await new OfflineRegistry({}, { mode }).integration("orders")).mode, expected);
   }
   assert.equal(warn.mock.callCount(), 1);
-});
-
-test("the variable can't ask for the mode full either", (t) => {
-  t.after(() => delete process.env.REGISTRY_MODE);
-  process.env.REGISTRY_MODE = " Full";
-  assert.throws(() => new OfflineRegistry({}), /the mode full is gone: remove the mode/);
 });
 
 test("off needs no URL or token, and starts no timer", () => {

@@ -75,7 +75,7 @@ function connect(createClient, settings, credentials) {
   const contracts = { api: { endpoint, retry: { max_retries: 0 }, timeouts: { total_ms: 60_000 }, ...settings } };
   const integration = new OfflineRegistry({ orders: { contracts } }).follow("orders");
   const open = createClient(integration, credentials);
-  const report = () => integration.report({ wholeCalls: true }).counters.api;
+  const report = () => integration.report().counters.api;
   const expect = async (expected) => {
     await sleep(20);
     report();
@@ -239,13 +239,12 @@ describe("whole calls", { timeout: 120_000 }, () => {
       registry.change("orders", { contracts });
       await integration.http("api")(`${endpoint}/fine`);
     }
-    assert.equal(integration.report({}).counters.api.calls, 2);
-    assert.equal(integration.report({ mergesUnserved: true }).counters.api.calls, 3);
+    assert.equal(integration.report().counters.api.calls, 2);
     assert.equal(integration.counters("api").calls, 3);
   });
 
   test("names without settings are limited, and each warning is logged once", async () => {
-    const { url, reports } = await serveRegistry({ accepts_whole_calls: true, warnings: ["too many durations"] });
+    const { url, reports } = await serveRegistry({ warnings: ["too many durations"] });
     const warnings = [];
     const registry = new Registry({ url, token: "a", logger: { warn: (line) => warnings.push(line) } });
     const names = Array.from({ length: 51 }, (_, number) => `api-${number}`);
@@ -260,15 +259,12 @@ describe("whole calls", { timeout: 120_000 }, () => {
     assert.equal(warnings.filter((line) => line.includes("not reported")).length, 1);
   });
 
-  test("a short job reports for a draft, but no new field to an older registry", async () => {
+  test("a short job reports for a draft", async () => {
     for (const ending of ["await registry.close()", "process.exit()"]) {
-      const reports = await runJob(ending, { accepts_whole_calls: true });
-      assert.equal(reports[0].unserved, undefined);
+      const reports = await runJob(ending);
       assert.deepEqual(reports.at(-1).integrations, {});
       assert.equal(sum(reports.at(-1).unserved.draft.api.whole_calls.successes), 1);
     }
-    const olderReports = await runJob("process.exit()", {});
-    assert.deepEqual(Object.keys(olderReports.at(-1)), ["instance", "sdk", "started_at", "integrations"]);
   });
 });
 
@@ -279,13 +275,13 @@ async function serveRegistry(reply) {
     if (request.method !== "POST") return response.writeHead(404).end("{}");
     reports.push(await json(request));
     response.setHeader("content-type", "application/json");
-    response.end(JSON.stringify(request.headers["x-settings-features"].includes("whole-calls") ? reply : {}));
+    response.end(JSON.stringify(reply));
   });
   return { url, reports };
 }
 
-async function runJob(ending, reply) {
-  const { url, reports } = await serveRegistry(reply);
+async function runJob(ending) {
+  const { url, reports } = await serveRegistry({});
   const program = `
     import { Registry } from "../src/index.js";
     const registry = new Registry({ url: "${url}", token: "a" });

@@ -119,7 +119,7 @@ def test_counts_fit_a_report_and_stay_with_the_parent_of_a_fork(shop, database, 
     consumer = shop.consumer("billing", ["x" * 301, *map(str, range(201))])
     for topic in consumer.topics:
         consumer.receive(database, build_message(topic), id)
-    assert [entry["topic"] for entry in shop.report(messages=True)["messages"]] == list(map(str, range(200)))
+    assert [entry["topic"] for entry in shop.report()["messages"]] == list(map(str, range(200)))
     assert caplog.text.count("not counted") == 1
     shop.begin_anew()
-    assert "messages" not in shop.report(messages=True)
+    assert "messages" not in shop.report()

@@ -283,22 +283,14 @@ def test_an_open_breaker_is_reported_at_once_and_counts_at_the_end(registry: Reg
     integration.registry.close()  # a rejected call causes no report of its own
     [last] = registry.reports[-1:]
     assert last["instance"] == "orders-1" and last["sdk"].startswith("integration-registry-sdk-python/")
-    assert get_last_report(registry)["counters"]["payments-api"] == {
-        "calls": 1,
-        "failures": 1,
-        "retries": 2,
-        "rejected": 1,
-        "timeouts": 0,
-    }
+    expected = {"calls": 1, "failures": 1, "retries": 2, "rejected": 1, "timeouts": 0}
+    assert get_last_report(registry)["counters"]["payments-api"].items() >= expected.items()
 
 
-def test_durations_are_reported_to_registries_that_accept_them(registry: Registry, connect: Connect) -> None:
-    registry.report_answer["latency_buckets_ms"] = [*BUCKETS_MS]
+def test_durations_are_reported(registry: Registry, connect: Connect) -> None:
     registry.publish(1, endpoint="http://127.0.0.1:1", retry={"max_retries": 0})
     integration = connect().integration(INTEGRATION)
     wait_until(lambda: registry.reports)
-    assert "latency" not in str(registry.reports[0])
-    wait_until(lambda: integration.registry._remote.takes_latency)
     with integration.http("payments-api") as client, pytest.raises(Exception, match="refused"):
         client.get("/")
     integration.registry.report_soon()

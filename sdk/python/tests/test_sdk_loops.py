@@ -123,7 +123,7 @@ def test_a_group_is_checked_once_its_database_answers(tmp_path, monkeypatch):
 
     def connect():
         if threading.current_thread() in listening_threads:
-            obstacles.extend(entry.get("stuck_on") for entry in shop.message_counts.report(with_state=True))
+            obstacles.extend(entry.get("stuck_on") for entry in shop.message_counts.report())
         return sqlite3.connect(tmp_path / "shop" if obstacles else tmp_path)
 
     def listen(loop):
@@ -138,7 +138,7 @@ def test_a_group_is_checked_once_its_database_answers(tmp_path, monkeypatch):
     with pytest.raises(RuntimeError, match="the group workers has no offsets, and the table processed_events only"):
         shop.consumer("workers", ["orders"])._run([SimpleNamespace(listen=listen)], connect, ignore)
     assert obstacles == ["database"]
-    assert "stuck_on" not in shop.message_counts.report(with_state=True)[0]
+    assert "stuck_on" not in shop.message_counts.report()[0]
 
 
 def test_only_a_changed_retry_moves_a_held_message(connect):

@@ -32,19 +32,12 @@ def open_integration(mode="signed", tracing=None, **contract):
         (None, " Signed ", "signed"),
         ("OFF ", "signed", "off"),
         ("signed", "OFF", "off"),
-        ("full", "off", "off"),
+        ("observe", "off", "off"),
     ],
 )
 def test_the_option_wins_unless_the_variable_says_off(monkeypatch, option, variable, mode):
     monkeypatch.setenv("REGISTRY_MODE", variable)
     assert OfflineRegistry({}, mode=option).mode == mode
-
-
-@pytest.mark.parametrize(("option", "variable"), [("full", ""), (None, "FULL"), ("signed", "full")])
-def test_the_mode_full_is_refused(monkeypatch, option, variable):
-    monkeypatch.setenv("REGISTRY_MODE", variable)
-    with pytest.raises(ValueError, match="the mode full is gone: remove the mode"):
-        OfflineRegistry({}, mode=option)
 
 
 def test_an_unknown_variable_warns_once_and_means_signed(monkeypatch, caplog):
@@ -203,7 +196,7 @@ def test_the_clients_own_timeout_is_a_failure_while_none_is_signed(provider, sen
     provider.default_reply = Reply(after_s=5)
     integration = open_integration(circuit_breaker={"consecutive_failures": 1})
     assert [try_call(send, integration, provider, 0.5) for _ in range(2)] == ["timeout", "rejected"]
-    counters = integration.report(latency=True)["counters"]["api"]
+    counters = integration.report()["counters"]["api"]
     assert (counters["calls"], counters["failures"], sum(counters["latency"]["buckets"])) == (1, 1, 1)
 
 

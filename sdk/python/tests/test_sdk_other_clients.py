@@ -88,7 +88,7 @@ def test_a_call_without_credentials_has_failed_and_is_no_attempt(make_integratio
     integration = make_integration()
     with pytest.raises(LookupError):
         send(integration, "GET", "a", BearerToken(fetch_token))
-    counters = integration.report(attempts=True, credential_failures=True)["counters"]["payments-api"]
+    counters = integration.report()["counters"]["payments-api"]
     assert [counters[name] for name in ("calls", "failures", "credential_failures", "attempts")] == [1, 1, 1, 0]
 
 
@@ -100,7 +100,7 @@ def test_a_late_token_is_a_timeout_of_the_library(make_integration, provider, se
     integration = make_integration(timeouts=SHORT)
     with pytest.raises((requests.ConnectTimeout, aiohttp.ServerTimeoutError)):
         send(integration, "GET", "a", BearerToken(fetch_token))
-    assert integration.report(credential_failures=True)["counters"]["payments-api"]["credential_failures"] == 1
+    assert integration.report()["counters"]["payments-api"]["credential_failures"] == 1
     assert provider.seen == []
 
 
@@ -326,7 +326,7 @@ def test_grpc_reports_whole_calls(make_integration, stock, reserve):
         with pytest.raises(grpc.RpcError):
             method(b"", timeout=0.05)
         assert method.future(b"").cancel()
-    whole = integration.report(whole_calls=True)["counters"]["payments-api"]["whole_calls"]
+    whole = integration.report()["counters"]["payments-api"]["whole_calls"]
     assert (sum(whole["successes"]), sum(whole["failures"]), whole["rescued"], whole["cancelled"]) == (1, 1, 1, 1)
     assert (whole["own_timeouts"], whole["own_timeout_ms"]) == (1, 50)
     assert whole["slowest_success_ms"] >= 50

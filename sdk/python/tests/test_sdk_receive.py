@@ -85,7 +85,7 @@ def test_an_unpublished_dead_letter_of_an_own_loop_waits_until_the_next_result(s
     message, obstacles = Message("orders", {}), []
     for asked in (message, message, Message("orders", {}, message_id="1")):
         consumer.receive(database, asked, id)
-        obstacles.append(shop.message_counts.report(with_state=True)[0].get("stuck_on"))
+        obstacles.append(shop.message_counts.report()[0].get("stuck_on"))
     assert obstacles == [None, "dead_letter", None]
 
 
@@ -95,14 +95,14 @@ def test_the_oldest_wait_ends_with_its_own_result_or_after_a_quiet_time():
     since_ms = int(time.time() - 4_000) * 1_000
 
     def read_obstacle():
-        return counts.report(with_state=True)[0].get("stuck_on")
+        return counts.report()[0].get("stuck_on")
 
     counts.postpone("orders", "billing", "database", since_ms)
     counts.postpone("orders", "billing", "handler", since_ms + 1)
     counts.count("orders", "billing", "retry", since_ms + 1)
     now = 300
     assert read_obstacle() == "database"
-    assert 4_000 <= counts.report(with_state=True)[0]["stuck_seconds"] < 4_100
+    assert 4_000 <= counts.report()[0]["stuck_seconds"] < 4_100
     now = 301
     assert read_obstacle() is None
     counts.postpone("orders", "billing", "try_later", since_ms)

@@ -11,7 +11,6 @@ import requests
 from conftest import list_sdk_logs, wait_until
 from integration_registry.for_aiohttp import open_session
 from integration_registry.for_requests import LiveSession
-from integration_registry.stats import BUCKETS_MS
 from sdk_contract.provider import Reply
 from sdk_contract.registry import INTEGRATION
 
@@ -62,22 +61,13 @@ async def read_all(parts):
         pass
 
 
-@pytest.fixture(autouse=True)
-def current_registry(registry):
-    registry.report_answer |= {
-        "latency_buckets_ms": list(BUCKETS_MS),
-        "accepts_attempts": True,
-        "accepts_whole_calls": True,
-    }
-
-
 @pytest.fixture
 def sign(registry, connect):
     def start(**contract):
         registry.publish(1, contract=contract)
         sdk = connect(mode="signed")
         integration = sdk.integration(INTEGRATION, wait_s=30)
-        wait_until(lambda: sdk._remote.takes_whole_calls)
+        wait_until(lambda: registry.reports)
         return integration
 
     return start
@@ -216,7 +206,7 @@ def test_calls_before_the_first_signature_stay_apart(registry, provider, connect
         provider.will(500)
         assert fetch(integration) and fetch(integration)
         wait_until(lambda: any("unserved" in report for report in registry.reports))
-        assert "unserved" not in registry.reports[0] and registry.reports[-1]["integrations"] == {}
+        assert registry.reports[-1]["integrations"] == {}
         registry.publish(1)
         wait_until(lambda: integration.held)
         assert fetch(integration)
@@ -234,16 +224,6 @@ def test_a_short_job_reports_a_limited_number_of_names(registry, connect, caplog
         for name in names:
             with integration.http(name, transport=httpx.MockTransport(lambda _: httpx.Response(200))) as client:
                 client.get("http://a.invalid")
-    assert list(registry.reports[1]["unserved"]["draft"]) == names[1:51]
+    assert list(registry.reports[-1]["unserved"]["draft"]) == names[1:51]
     logged = " ".join(record.getMessage() for record in list_sdk_logs(caplog))
     assert (logged.count("Too many durations."), logged.count("are not reported")) == (1, 1)
-
-
-def test_an_older_registry_gets_no_new_fields(registry, provider, connect):
-    del registry.report_answer["accepts_whole_calls"]
-    registry.publish(1)
-    with connect(mode="signed") as sdk, sdk.integration(INTEGRATION, wait_s=30).http("typo") as client:
-        client.get(provider.url)
-    counters = registry.reports[-1]["integrations"][INTEGRATION]["counters"]["typo"]
-    assert counters["calls"] == sum(counters["latency"]["buckets"]) == 1
-    assert "whole_calls" not in str(registry.reports) and "unserved" not in str(registry.reports)

@@ -150,7 +150,7 @@ def test_only_an_older_sdk_of_the_reader_is_said_to_ignore_the_retries(send, rel
     send(features="")
     assert board.count_ignoring_instances(release.integration, release) == [(["the retries of messages"], 1)]
     assert "the retries of messages" in text(sign_in(ann).get(f"/integrations/{SLUG}/live/?environment=production"))
-    assert find_promise(release, "settings") == ("fails", "An older SDK ignores the retries of messages")
+    assert find_promise(release, "settings") == ("fails", "An instance ignores the retries of messages")
 
 
 def test_the_retries_of_an_amqp_contract_do_not_pass_for_those_of_its_messages(send, ann, sign):

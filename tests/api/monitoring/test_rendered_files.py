@@ -56,11 +56,10 @@ def test_unknown_rendering_lists_the_known_names(approved: Integration, reader: 
 
 
 @pytest.mark.slow
-def test_the_operator_sends_to_the_registry_whatever_is_asked(approved: Integration, reader: CheckedClient) -> None:
-    for query in ("", "?send_to_registry=true", "?send_to_registry=false"):
-        resources = yaml.safe_load_all(reader.get(f"{ALL}/alertmanager-config-resources{query}").content)
-        has_token = {resource["metadata"]["name"]: "registry-token" in str(resource) for resource in resources}
-        assert has_token == {"integration-orders-to-payments": False, "registry-orders-to-payments": True}
+def test_the_operator_sends_to_the_registry(approved: Integration, reader: CheckedClient) -> None:
+    resources = yaml.safe_load_all(reader.get(f"{ALL}/alertmanager-config-resources").content)
+    has_token = {resource["metadata"]["name"]: "registry-token" in str(resource) for resource in resources}
+    assert has_token == {"integration-orders-to-payments": False, "registry-orders-to-payments": True}
 
 
 ROUTES = [{"condition": "Anything", "channel": "slack", "target": target} for target in ("#checkout", "#payments")]

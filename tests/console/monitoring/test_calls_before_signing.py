@@ -5,7 +5,6 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.delivery.features import SIGNED_MODE
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.delivery.unserved_store import MAX_NAMES
 from registry.models import Integration, Person, Review, TrafficDay, TrafficMinute, TrafficTotal, UnservedDay
@@ -119,7 +118,7 @@ def test_an_unknown_name_starts_a_record_that_has_its_calls(report, approved, an
 def test_a_mistyped_name_is_pointed_out(report, approved, ann):
     counters = build_counters({25: 3})
     unserved = {SLUG: {"payment-api": counters}, "order-to-payments": {"": counters}}
-    report(features=f"whole-calls, {SIGNED_MODE}", unserved=unserved, integrations={SLUG: {"release": 1}})
+    report(unserved=unserved, integrations={SLUG: {"release": 1}})
     assert "The design has no contract payment-api" in text(sign_in(ann).get(f"{ADDRESS}/live/"))
     assert f"Did the service mean {SLUG}" in text(sign_in(ann).get(SYSTEM))
 

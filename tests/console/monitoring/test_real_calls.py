@@ -42,7 +42,7 @@ def report(author, catalog):
             sdk="python",
             started_at=at - timedelta(seconds=age_s),
             integrations={SLUG: instances.IntegrationReport(release=1, counters={contract: counters})},
-            features=parse_features("operations, signed-mode"),
+            features=parse_features("operations"),
             now=at,
         )
 
@@ -147,7 +147,7 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
     assert "Waiting for the first report from Production" in poll()
     report({100: 3})
     assert "shop-1 has reported from Production. 3 calls were counted." in poll()
-    assert 'title="Mode: signed">python' in author.get(f"{ADDRESS}/live/").text
+    assert 'class="soft">python' in author.get(f"{ADDRESS}/live/").text
 
 
 @pytest.mark.slow

@@ -5,19 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from registry.delivery.features import (
-    CONSUMER_STATE,
-    CREDENTIAL_FAILURES,
-    GRANTS,
-    GRAPHQL_ALWAYS,
-    MESSAGE_RETRIES,
-    NOT_FOUND_CALLS,
-    REFUSED_CALLS,
-    ROLLOUTS,
-    SETTINGS,
-    SIGNED_MODE,
-    WHOLE_CALLS,
-)
+from registry.delivery.features import GRANTS, GRAPHQL_ALWAYS, MESSAGE_RETRIES, ROLLOUTS, SETTINGS
 
 PROJECT = Path(__file__).parents[3]
 FEATURES = {ROLLOUTS, GRANTS, *SETTINGS}
@@ -34,12 +22,11 @@ def read_names(path: str, start: str, end: str) -> set[str]:
         ("sdk/python/src/integration_registry/remote.py", "FEATURES =", ")"),
         ("sdk/node/src/remote.js", "FEATURES =", ";"),
         ("sdk/java/core/src/main/java/integrationregistry/Remote.java", "FEATURES =", ";"),
-        ("api/live/instances.py", "what the client obeys:", ", the answer says"),
+        ("api/live/instances.py", "what the client obeys:", "."),
     ],
 )
 def test_the_sdks_and_the_api_name_exactly_the_known_features(path, start, end):
-    reporting = {CONSUMER_STATE, CREDENTIAL_FAILURES, MESSAGE_RETRIES, NOT_FOUND_CALLS, REFUSED_CALLS, WHOLE_CALLS}
-    assert read_names(path, start, end) == FEATURES | reporting | {GRAPHQL_ALWAYS, SIGNED_MODE}
+    assert read_names(path, start, end) == FEATURES | {GRAPHQL_ALWAYS, MESSAGE_RETRIES}
 
 
 @pytest.mark.parametrize(
@@ -56,4 +43,6 @@ def test_the_contract_is_tested_with_every_feature(path, start, end):
 
 
 def test_the_manual_names_every_setting():
-    assert read_names("docs/reference/live-settings.md", "your client obeys:", ".") == FEATURES - {ROLLOUTS}
+    assert read_names("docs/reference/live-settings.md", "your client obeys:", ".") == FEATURES - {ROLLOUTS} | {
+        MESSAGE_RETRIES
+    }

@@ -85,7 +85,7 @@ def test_a_proposal_lies_above_the_slowest_success_of_every_environment():
         (count([20] * 100, last_s=600), 250, "Less than a day was measured: 10 minutes in Production."),
         (count([20] * 99), None, "Too few"),
         (count([20] * 100, longest_open_ms=9_000), None, "responses that stay open"),
-        (count([20] * 100, is_older=True), None, "an older SDK"),
+        (count([20] * 100, is_older=True), None, "timed to the end"),
         (count([20] * 100, is_older=True, untimed=100), None, "durations of these calls aren't known"),
         (count([20] * 100 + [1_100], is_older=True, is_telemetry=True), 4_000, "No successful call"),
         (count([20] * 100 + [31_000], is_older=True, is_telemetry=True), None, "no known duration"),

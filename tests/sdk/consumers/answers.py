@@ -10,7 +10,7 @@ from tests.sdk.consumers.ledger import CASES, list_handler_steps
 
 ANSWERS = json.loads((PROJECT / "sdk/contract/answers.json").read_text("utf-8"))
 TOPICS = CASES["topics"] | ANSWERS["topics"]
-COUNTERS = ("processed", "duplicates", "retried", "dead")
+COUNTERS = ("processed", "duplicates", "retried", "dead", "postponed")
 ANSWER_FIELDS = {"action", "reason", "delay_ms", "holds_others", "destination", "queue_arguments", "expiration"}
 OTHER_FIELDS = {
     "before",
@@ -64,20 +64,16 @@ def list_counts(registry):
     return integrations.get(INTEGRATION, {}).get("messages", [])
 
 
-def check_reports(registry, case, *, is_current):
+def check_reports(registry, case):
     entries = list_counts(registry)
-    counters = [*COUNTERS, "postponed"] if is_current else COUNTERS
-    for counter in counters:
+    for counter in COUNTERS:
         assert sum(entry[counter] for entry in entries) == Counter(case["counts"])[counter], counter
     assert {entry["group"] for entry in entries} == {CASES["group"]}
-    if is_current:
-        stuck_entries = [entry for entry in entries if "stuck_seconds" in entry]
-        assert [entry["stuck_on"] for entry in stuck_entries] == case.get("stuck_on", [])
-        assert all(entry["stuck_seconds"] >= case.get("least_stuck_seconds", 0) for entry in stuck_entries)
-    else:
-        assert [set(entry) for entry in entries] == [{"topic", "group", *counters}]
+    stuck_entries = [entry for entry in entries if "stuck_seconds" in entry]
+    assert [entry["stuck_on"] for entry in stuck_entries] == case.get("stuck_on", [])
+    assert all(entry["stuck_seconds"] >= case.get("least_stuck_seconds", 0) for entry in stuck_entries)
     attempts = set()
     for report in registry.resolved:
-        assert report.get("group", "absent") == (CASES["group"] if is_current else "absent")
+        assert report["group"] == CASES["group"]
         attempts.update(report["attempts"])
     assert sorted(attempts) == case.get("resolved", [])

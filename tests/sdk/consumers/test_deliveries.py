@@ -45,10 +45,6 @@ def count_calls(providers):
 
 @pytest.mark.parametrize(("case", "state"), list(list_cases()))
 def test_answers(consumer, registry, ledger, providers, case, state):
-    if state != "oldest":
-        registry.report_answer["accepts_messages"] = True
-    if state == "current":
-        registry.report_answer["accepts_consumer_state"] = True
     if state != "unsigned":
         sign_topics(registry, TOPICS, contracts=build_contracts(providers))
     if state == "down":
@@ -59,7 +55,7 @@ def test_answers(consumer, registry, ledger, providers, case, state):
         check_answer(consumer, ledger, step)
     consumer.query("stop")
     if "counts" in case:
-        check_reports(registry, case, is_current=state == "current")
+        check_reports(registry, case)
     else:
         assert list_counts(registry) == []
     assert count_calls(providers) == call_count

@@ -75,7 +75,6 @@ def test_a_separate_transaction_does_not_commit_the_claim(start_with, ledger):
 
 @pytest.mark.parametrize("topic", ["orders", "notes"])
 def test_a_hook_that_fails_after_the_commit_causes_no_retry(start_with, registry, ledger, topic):
-    registry.report_answer["accepts_messages"] = True
     consumer = start_with("jpa")
     answer = receive(consumer, PERSIST, {"fail_after_commit": True}, topic=topic)
     assert (answer["reason"], answer["error"]) == ("done", "java.lang.IllegalStateException: the mail server is down")

@@ -74,7 +74,7 @@ def broker(program, request):
 @pytest.fixture
 def registry():
     with Registry() as registry:
-        registry.report_answer |= {"accepts_messages": True, "accepts_consumer_state": True, "report_every_seconds": 1}
+        registry.report_answer["report_every_seconds"] = 1
         yield registry
 
 

@@ -95,10 +95,10 @@ class Evidence:
     def http_only_contracts(self) -> list[str]:
         """The GraphQL contracts whose errors in an answer with status 200 aren't counted."""
         from_telemetry = {reading.contract for reading in self.readings if reading.source != SDK}
-        has_older_sdk = features.GRAPHQL in self.ignored_features
+        is_graphql_ignored = features.GRAPHQL in self.ignored_features
         names = []
         for contract in self.record.contracts:
-            if contract.is_graphql and (has_older_sdk or contract.name in from_telemetry):
+            if contract.is_graphql and (is_graphql_ignored or contract.name in from_telemetry):
                 names.append(contract.name or "")
         return names
 

@@ -43,7 +43,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     if wrong:
         yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")
     elif ignored_settings := features.name_settings(evidence.ignored_features):
-        yield reported(State.FAILS, f"An older SDK ignores {join_words(sorted(ignored_settings))}")
+        yield reported(State.FAILS, f"An instance ignores {join_words(sorted(ignored_settings))}")
     elif doubtful_topics & consumed_names:
         step = Step("Set retries on the topic", evidence.build_path("design"))
         yield reported(State.FAILS, "Consumers don't apply a contract's retries to messages", step=step)

@@ -83,7 +83,6 @@ def a_trial_may_take_longer_than_the_open_time(bench: Bench, status: str) -> Non
 
 @case_per_variant("breakers", WAYS_TO_GIVE_UP, *NEEDS)
 def an_attempt_that_had_most_of_its_time_has_failed(bench: Bench, way: str) -> None:
-    bench.registry.report_answer["accepts_attempts"] = True
     bench.obey(circuit_breaker=TOUCHY, retry=NO_RETRIES, timeouts={"read_ms": 2_000})
     bench.call()
     bench.provider.default_reply = HANG
@@ -116,7 +115,6 @@ def a_cancelled_download_is_measured_by_the_time_of_the_attempt(bench: Bench) ->
 
 @case_per_variant("breakers", WAYS_TO_GIVE_UP, "warnings", *NEEDS)
 def many_short_attempts_in_a_row_cause_one_warning(bench: Bench, way: str) -> None:
-    bench.registry.report_answer["accepts_caller_timeouts"] = True
     bench.obey(circuit_breaker=TOUCHY, retry=NO_RETRIES)
     bench.provider.default_reply = HANG
     for _ in range(12):

@@ -122,12 +122,9 @@ def an_older_registry_gets_failed_credentials_only_as_failures(bench: Bench) -> 
     counters = bench.stop_and_read_counters()
     assert counters == {"calls": 1, "failures": 1, "retries": 0, "rejected": 0, "timeouts": 0}, counters
     assert "credential_failures" not in str(bench.registry.reports)
-    assert "credential-failures" in bench.registry.features
 
 
 def _start(bench: Bench, credentials: list[Any], **changes: Any) -> None:
-    accepted = ("accepts_attempts", "accepts_refused", "accepts_credential_failures")
-    bench.registry.report_answer |= dict.fromkeys(accepted, True)
     bench.publish(1, retry=NO_RETRIES | {"attempt_timeout_ms": None}, circuit_breaker=TOUCHY, **changes)
     bench.start(credentials=credentials, wait_s=PATIENCE_S)
 

@@ -11,11 +11,6 @@ def _rename_contract(bench: Bench) -> None:
     bench.registry.serve(bench.registry.signed(document))
 
 
-def _read_outcomes(bench: Bench) -> tuple[int, int, int]:
-    counters = bench.stop_and_read_counters()
-    return counters["calls"], counters["failures"], counters["rejected"]
-
-
 @case_per_variant("reports", ("running", "started later"))
 def a_call_whose_contract_is_gone_passes_and_counts(bench: Bench, process: str) -> None:
     if process == "running":
@@ -26,7 +21,8 @@ def a_call_whose_contract_is_gone_passes_and_counts(bench: Bench, process: str) 
     bench.wait_until(PATIENCE_S, lambda: bench.get_last_report().get("release") == 2, "a report of release 2")
     bench.provider.will(500, 200)
     assert [bench.call(path=bench.provider.url)["status"] for _ in range(2)] == [500, 200]
-    outcomes = _read_outcomes(bench)
+    counters = bench.stop_and_read_counters(is_unserved=process == "started later")
+    outcomes = counters["calls"], counters["failures"], counters["rejected"]
     assert outcomes == (2, 1, 0), outcomes
 
 
@@ -45,6 +41,6 @@ def a_call_without_a_url_counts_as_failed(bench: Bench, cause: str) -> None:
     bench.wait_until(PATIENCE_S, lambda: bench.get_last_report().get("release") == 2, "a report of release 2")
     answers = [bench.call(path="/payments") for _ in range(2)]
     assert all("error" in answer for answer in answers), answers
-    counters = bench.stop_and_read_counters()
+    counters = bench.stop_and_read_counters(is_unserved=cause == "never known")
     counts = [counters[name] for name in ("calls", "failures", "rejected", "retries")]
     assert counts == [2, 2, 0, 0], counts

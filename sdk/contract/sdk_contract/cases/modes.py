@@ -23,15 +23,6 @@ def a_blank_contract_only_counts_calls(bench: Bench) -> None:
 
 
 @case("modes")
-def reports_say_that_only_signed_settings_apply(bench: Bench) -> None:
-    bench.obey()
-    bench.wait_until(PATIENCE_S, lambda: bench.registry.reports, "a report")
-    assert "signed-mode" in bench.registry.features
-    bench.harness.query("stop")
-    assert "signed-mode" in bench.registry.features
-
-
-@case("modes")
 def the_default_mode_may_be_stated(bench: Bench) -> None:
     bench.publish(1)
     bench.start(wait_s=PATIENCE_S, mode="signed")
@@ -79,8 +70,3 @@ def off_ignores_the_registry_and_the_cache(bench: Bench) -> None:
 @case("modes", "problems")
 def an_unknown_mode_is_refused(bench: Bench) -> None:
     assert "observe" in bench.start(mode="observe")["invalid"]
-
-
-@case("modes", "problems")
-def the_mode_full_is_refused_with_the_upgrade_step(bench: Bench) -> None:
-    assert "the mode full is gone: remove the mode, and sign the timeouts" in bench.start(mode="full")["invalid"]

@@ -69,8 +69,6 @@ class Outlet:
         self.stats = Stats(clock)
         self._durations, self._unserved_durations = Durations(), Durations()
         self.has_unserved_calls = False
-        self.merges_unserved_calls = False
-        """Whether an older registry has got them among `counters`. They then stay there, so that no total falls."""
 
     @property
     def is_unserved(self) -> bool:
@@ -153,47 +151,23 @@ class Outlet:
         else:
             self.stats.note("not_sent", failed=True, seconds=None)
 
-    def report_breaker(self, contract: Contract, *, caller_timeouts: bool) -> dict[str, Any]:
+    def report_breaker(self, contract: Contract) -> dict[str, Any]:
         state, seconds = self.line.breaker(contract)
         breaker: dict[str, Any] = {"state": state, "since": iso(datetime.now(UTC) - timedelta(seconds=seconds))}
         timeout_ms = self.line.report_caller_timeout_ms()
-        if caller_timeouts and timeout_ms is not None:
+        if timeout_ms is not None:
             breaker["caller_timeout_ms"] = timeout_ms
         return breaker
 
-    def report_counters(
-        self,
-        *,
-        latency: bool,
-        attempts: bool,
-        whole_calls: bool = False,
-        refused: bool = False,
-        not_found: bool = False,
-        credential_failures: bool = False,
-        is_last: bool = False,
-        unserved: bool = False,
-    ) -> dict[str, Any]:
+    def report_counters(self, *, is_last: bool, unserved: bool = False) -> dict[str, Any]:
         """Durations are read before the calls, so that a call that ends meanwhile can't make them too many."""
         durations = self._unserved_durations if unserved else self._durations
-        counters: dict[str, Any] = {}
-        if whole_calls:
-            counters["whole_calls"] = durations.report_whole_calls(is_last=is_last)
-        if latency:
-            counters["latency"] = durations.report_latency()
+        whole_calls, latency = durations.report_whole_calls(is_last=is_last), durations.report_latency()
         body_problems = durations.report_body_problems()
-        counters |= self.line.report_counters(unserved=unserved)
-        _add_totals(counters, body_problems)
-        if not attempts:
-            del counters["attempts"], counters["failed_attempts"]
-        if not refused:
-            del counters["refused"]
-        if not not_found:
-            del counters["not_found"]
-        if not credential_failures:
-            del counters["credential_failures"]
-        if self.merges_unserved_calls and not unserved:
-            _add_totals(counters, self.report_counters(latency=latency, attempts=attempts, unserved=True))
-        return counters
+        counters = self.line.report_counters(unserved=unserved)
+        for name, count in body_problems.items():
+            counters[name] += count
+        return {**counters, "whole_calls": whole_calls, "latency": latency}
 
 
 class Integration:
@@ -354,21 +328,8 @@ class Integration:
         """Whether the registry serves this integration to the token. Others are only reported as `unserved`."""
         return self._follower.last_answer_at is not None
 
-    def report(
-        self,
-        *,
-        latency: bool = False,
-        attempts: bool = False,
-        caller_timeouts: bool = False,
-        whole_calls: bool | None = None,
-        refused: bool = False,
-        not_found: bool = False,
-        is_last: bool = False,
-        messages: bool = False,
-        consumer_state: bool = False,
-        credential_failures: bool = False,
-    ) -> dict[str, Any]:
-        """Return this integration's part of the report. Older registries refuse the optional fields."""
+    def report(self, *, is_last: bool = False) -> dict[str, Any]:
+        """Return this integration's part of the report."""
         follower = self._follower
         current = follower.held
         settings = current.settings if current and current.settings.release else None
@@ -376,12 +337,11 @@ class Integration:
         breakers, shares = {}, {}
         outlets = self._list_reported_outlets(contracts)
         for outlet in outlets:
-            outlet.merges_unserved_calls |= whole_calls is False and outlet.has_unserved_calls
             if outlet.name in contracts:
-                breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name], caller_timeouts=caller_timeouts)
+                breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name])
                 if contracts[outlet.name].has_shared_limits:
                     shares[outlet.name] = outlet.line.report_share(contracts[outlet.name]) | {"is_last": is_last}
-        message_totals = self.message_counts.report(with_state=consumer_state) if messages else []
+        message_totals = self.message_counts.report()
         return {
             "release": settings.release if settings else None,
             "content_hash": settings.content_hash if settings else None,
@@ -389,17 +349,7 @@ class Integration:
             "refused": follower.refusal and {"release": follower.refusal.release, "reason": follower.refusal.reason},
             "breakers": breakers,
             "counters": {
-                outlet.name: outlet.report_counters(
-                    latency=latency,
-                    attempts=attempts,
-                    whole_calls=bool(whole_calls),
-                    refused=refused,
-                    not_found=not_found,
-                    credential_failures=credential_failures,
-                    is_last=is_last,
-                )
-                for outlet in outlets
-                if outlet.merges_unserved_calls or not outlet.is_unserved
+                outlet.name: outlet.report_counters(is_last=is_last) for outlet in outlets if not outlet.is_unserved
             },
             **({"shares": shares} if shares else {}),
             **({"messages": message_totals} if message_totals else {}),
@@ -416,16 +366,6 @@ class Integration:
             answer = answers.get(outlet.name) if isinstance(answers, dict) else None
             if isinstance(answer, dict):
                 outlet.line.accept_share(answer)
-
-
-def _add_totals(totals: dict[str, Any], additions: dict[str, Any]) -> None:
-    for name, addition in additions.items():
-        if isinstance(addition, dict):
-            _add_totals(totals[name], addition)
-        elif isinstance(addition, list):
-            totals[name] = [sum(counts) for counts in zip(totals[name], addition, strict=True)]
-        else:
-            totals[name] += addition
 
 
 def _build_endpoint_getter(outlet: Outlet, base_url: str | httpx.URL | None) -> Callable[[], str]:

@@ -89,13 +89,12 @@ class MessageCounts:
             if entry.oldest_wait and entry.oldest_wait.since_ms == since_ms:
                 self._end_wait(entry)
 
-    def report(self, *, with_state: bool = False) -> list[dict[str, Any]]:
+    def report(self) -> list[dict[str, Any]]:
         with self._lock:
             now = self._clock()
             return [
-                {"topic": topic, "group": group, **entry.totals, **(entry.report_state(now) if with_state else {})}
+                {"topic": topic, "group": group, **entry.totals, **entry.report_state(now)}
                 for (topic, group), entry in self._entries.items()
-                if with_state or any(entry.totals.values())
             ]
 
     def _open_entry(self, topic: str, group: str) -> _Entry:

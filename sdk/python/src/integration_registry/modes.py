@@ -7,10 +7,6 @@ from typing import Literal, get_args
 
 Mode = Literal["signed", "off"]
 _MODES: dict[str, Mode] = {mode: mode for mode in get_args(Mode)}
-_FULL_IS_GONE = (
-    "the mode full is gone: remove the mode, and sign the timeouts and tracing headers that you relied on, "
-    "or set them in your client"
-)
 
 log = logging.getLogger("integration_registry")
 
@@ -21,8 +17,6 @@ def choose_mode(option: str | None) -> Mode:
     if variable == "off":
         return "off"
     name = "signed" if option is None else str(option).strip().lower()
-    if "full" in (name, variable):
-        raise ValueError(_FULL_IS_GONE)
     if variable and variable not in _MODES:
         _warn_of_variable(variable)
     if name not in _MODES:

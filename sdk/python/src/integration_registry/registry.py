@@ -215,31 +215,26 @@ class Registry(forks.ForkAware):
 
     def report_document(self) -> dict[str, Any]:
         """Return the report about this process."""
-        optional_fields = self._get_optional_fields()
         integrations = [integration for integration in self.integrations() if integration.is_served]
-        unserved = self._report_unserved() if optional_fields["whole_calls"] else {}
+        unserved = self._report_unserved()
         return {
             "instance": self.instance,
             "sdk": SDK,
             "started_at": self.started_at.isoformat(),
             "integrations": {
-                integration.name: integration.report(**optional_fields, is_last=self._stop.is_set())
-                for integration in integrations
+                integration.name: integration.report(is_last=self._stop.is_set()) for integration in integrations
             },
             **({"unserved": unserved} if unserved else {}),
         }
 
     def _list_unserved_outlets(self) -> list[Outlet]:
         outlets = [outlet for integration in self.integrations() for outlet in integration.outlets()]
-        return [outlet for outlet in outlets if outlet.has_unserved_calls and not outlet.merges_unserved_calls]
+        return [outlet for outlet in outlets if outlet.has_unserved_calls]
 
     def _report_unserved(self) -> dict[str, dict[str, Any]]:
         unserved: dict[str, dict[str, Any]] = {}
         for outlet in filter(self._admit_unserved, self._list_unserved_outlets()):
             unserved.setdefault(outlet.integration.name, {})[outlet.name] = outlet.report_counters(
-                latency=self._remote.takes_latency,
-                attempts=self._remote.takes_attempts,
-                whole_calls=True,
                 is_last=self._stop.is_set(),
                 unserved=True,
             )
@@ -439,7 +434,6 @@ class Registry(forks.ForkAware):
 
     def _report(self) -> None:
         every_s, backoff = REPORT_S, Backoff(self._random)
-        is_first = True
         while not self._stop.is_set():
             self._report_due.wait(every_s * self._random.uniform(0.8, 1))
             if self._stop.wait(GATHER_S):
@@ -452,9 +446,6 @@ class Registry(forks.ForkAware):
             try:
                 every_s = self._send_report()
                 backoff.record_success()
-                if is_first and (self._list_unserved_outlets() or self._has_counted_messages()):
-                    self.report_soon()  # only the first answer says how to report them
-                is_first = False
                 continue
             except Away as error:
                 retry_after_s = error.retry_after_s
@@ -467,28 +458,12 @@ class Registry(forks.ForkAware):
             self._stop.wait(backoff.record_failure(retry_after_s))
         self._send_last_report()
 
-    def _has_counted_messages(self) -> bool:
-        return any(integration.message_counts.report(with_state=True) for integration in self.integrations())
-
     def _can_report(self) -> bool:
         """A process to which nothing is served reports too, once the registry has answered and accepts its token."""
         return any(integration.is_served for integration in self.integrations()) or any(
             follower.answered.is_set() and not follower.is_away and not follower.is_refused
             for follower in self._list_followers()
         )
-
-    def _get_optional_fields(self) -> dict[str, Any]:
-        return {
-            "latency": self._remote.takes_latency,
-            "attempts": self._remote.takes_attempts,
-            "caller_timeouts": self._remote.takes_caller_timeouts,
-            "whole_calls": self._remote.takes_whole_calls,
-            "refused": self._remote.takes_refused,
-            "not_found": self._remote.takes_not_found,
-            "credential_failures": self._remote.takes_credential_failures,
-            "messages": self._remote.takes_messages,
-            "consumer_state": self._remote.takes_consumer_state,
-        }
 
     def _send_report(self) -> float:
         """Return the seconds until the next report."""
@@ -502,13 +477,8 @@ class Registry(forks.ForkAware):
     def _send_last_report(self) -> None:
         if not self._can_report():
             return
-        optional_fields = self._get_optional_fields()
         try:
             self._send_report()
-            # A short job only learns from this answer which fields the registry accepts.
-            changes = dict(self._get_optional_fields().items() - optional_fields.items())
-            if any(changes.values()) or (changes and self._list_unserved_outlets()):
-                self._send_report()
         except Exception as error:
             log.warning("the last report was not taken, so the latest calls are not counted: %s", error)
 

@@ -41,8 +41,7 @@ class CanRelease:
     require_results: bool = False
 
     def query(self, remote: Remote) -> Answer:
-        # The registry 0.11.0 is only strict if it is asked to be.
-        params = {"environment": self.environment, "strict": "true"}
+        params = {"environment": self.environment}
         if self.version:
             params["version"] = self.version
         if self.require_results:

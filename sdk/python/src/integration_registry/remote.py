@@ -18,7 +18,6 @@ from .acceptance import Answer, Refused
 from .certificates import Cert, Verify, context
 from .routes import Proxied, as_proxy, environment_proxy
 from .settings import Unusable, read_object
-from .stats import BUCKETS_MS
 from .tokens import NoToken, Token
 from .wire import DeadlineTransport, ending_at
 
@@ -28,8 +27,7 @@ MAX_WARNINGS = 100
 TIMEOUT = httpx.Timeout(5.0, connect=3.0)
 FEATURES = (
     "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
-    "grants, calendar-day, whole-calls, refused-calls, message-retries, consumer-state, graphql, credential-failures, "
-    "graphql-codes, graphql-always, signed-mode, not-found-calls"
+    "grants, calendar-day, message-retries, graphql, graphql-codes, graphql-always"
 )
 LONGEST_S = 10.0
 # The maximum silence of the stream, in seconds. The registry sends at least a comment every 15 seconds.
@@ -96,16 +94,6 @@ class Remote(forks.ForkAware):
         """The seconds that the registry asks this client to wait before it opens the stream again."""
         self.answer_date: float | None = None
         """The registry's time at its last answer to `settings`, in seconds since 1970."""
-        self.takes_latency = False
-        """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
-        self.takes_attempts = self.takes_caller_timeouts = self.takes_refused = self.takes_messages = False
-        """The same for the number of attempts, the timeouts of callers, refused calls, and messages."""
-        self.takes_consumer_state = False
-        """The same for stuck consumers, and for the group that processed a redriven message."""
-        self.takes_credential_failures = self.takes_not_found = False
-        """The same for calls that failed for want of the service's own credentials, and for those that got 404."""
-        self.takes_whole_calls: bool | None = None
-        """The same for `whole_calls` and `unserved`. None unless the last report was accepted."""
         self._logged_warnings: set[str] = set()
         self.shares: dict[str, Any] = {}
         """The shares of limits in the answer to the last report, by integration and contract."""
@@ -209,23 +197,11 @@ class Remote(forks.ForkAware):
         """Send a report, and return the seconds until the next one."""
         features = f"{FEATURES}, last-report" if has_ended else FEATURES
         response = self._post("api/v1/instances", document, features)
-        self.takes_latency = self.takes_attempts = self.takes_caller_timeouts = self.takes_refused = False
-        self.takes_messages = self.takes_consumer_state = self.takes_credential_failures = self.takes_not_found = False
-        self.takes_whole_calls = None
         self.shares = {}
         if response.status_code != 200:
             raise Away(f"{response.status_code} to a report: {response.text[:300]}")
         try:
             answer = read_object(response.content)
-            self.takes_latency = answer.get("latency_buckets_ms") == list(BUCKETS_MS)
-            self.takes_attempts = answer.get("accepts_attempts") is True
-            self.takes_caller_timeouts = answer.get("accepts_caller_timeouts") is True
-            self.takes_whole_calls = answer.get("accepts_whole_calls") is True
-            self.takes_refused = answer.get("accepts_refused") is True
-            self.takes_not_found = answer.get("accepts_not_found") is True
-            self.takes_credential_failures = answer.get("accepts_credential_failures") is True
-            self.takes_messages = answer.get("accepts_messages") is True
-            self.takes_consumer_state = answer.get("accepts_consumer_state") is True
             self._log_warnings(answer.get("warnings"))
             self.shares = dict(answer.get("shares") or {})
             return min(max(float(answer["report_every_seconds"]), 1.0), 3_600.0)
@@ -240,9 +216,7 @@ class Remote(forks.ForkAware):
 
     def resolved(self, integration: str, attempts: list[int], group: str) -> None:
         """Report which redriven messages were processed. The registry ignores unknown ones."""
-        report = {"integration": integration, "attempts": attempts}
-        if self.takes_consumer_state:
-            report["group"] = group
+        report = {"integration": integration, "attempts": attempts, "group": group}
         response = self._post("api/v1/dead-letters/resolved", report)
         if response.status_code not in (200, 404, 422):
             raise Away(f"{response.status_code} to a report: {response.text[:300]}")

@@ -122,7 +122,7 @@ final class CallCounts {
     return new Integration.Attempts(attempts, failedAttempts);
   }
 
-  /** Adds everything but the figures of whole calls to a sum that no other thread has. */
+  /** Adds the totals that metrics show to a sum that no other thread has. */
   synchronized void addTo(CallCounts sum) {
     sum.calls += calls;
     sum.failures += failures;
@@ -130,45 +130,25 @@ final class CallCounts {
     sum.failedAttempts += failedAttempts;
     sum.retries += retries;
     sum.rejected += rejected;
-    sum.refused += refused;
-    sum.notFound += notFound;
-    sum.credentialFailures += credentialFailures;
     sum.timeouts += timeouts;
-    sum.reportOnlyFailures += reportOnlyFailures;
-    sum.reportOnlyTimeouts += reportOnlyTimeouts;
-    sum.sumMs += sumMs;
-    for (int bucket = 0; bucket < latencyBuckets.length; bucket++) {
-      sum.latencyBuckets[bucket] += latencyBuckets[bucket];
-    }
   }
 
-  Map<String, Object> report(Reporter.OptionalFields fields, boolean isLast) {
+  Map<String, Object> report(boolean isLast) {
     long longestOpenNanos = openBodies.review(isLast); // without this lock, which a body takes after its own
-    return describe(fields, longestOpenNanos);
+    return describe(longestOpenNanos);
   }
 
-  private synchronized Map<String, Object> describe(Reporter.OptionalFields fields, long longestOpenNanos) {
+  private synchronized Map<String, Object> describe(long longestOpenNanos) {
     var report = new HashMap<String, Object>(Map.of("calls", calls, "retries", retries, "rejected", rejected));
     report.put("failures", failures + reportOnlyFailures);
     report.put("timeouts", timeouts + reportOnlyTimeouts);
-    if (fields.attempts()) {
-      report.putAll(Map.of("attempts", attempts, "failed_attempts", failedAttempts));
-    }
-    if (fields.refused()) {
-      report.put("refused", refused);
-    }
-    if (fields.notFound()) {
-      report.put("not_found", notFound);
-    }
-    if (fields.credentialFailures()) {
-      report.put("credential_failures", credentialFailures);
-    }
-    if (fields.latency()) {
-      report.put("latency", Map.of("buckets", latencyBuckets.clone(), "sum_ms", Math.round(sumMs)));
-    }
-    if (fields.wholeCalls()) {
-      report.put("whole_calls", describeWholeCalls(longestOpenNanos));
-    }
+    report.put("attempts", attempts);
+    report.put("failed_attempts", failedAttempts);
+    report.put("refused", refused);
+    report.put("not_found", notFound);
+    report.put("credential_failures", credentialFailures);
+    report.put("latency", Map.of("buckets", latencyBuckets.clone(), "sum_ms", Math.round(sumMs)));
+    report.put("whole_calls", describeWholeCalls(longestOpenNanos));
     return report;
   }
 

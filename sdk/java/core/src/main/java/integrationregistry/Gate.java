@@ -225,7 +225,7 @@ final class Gate {
     return sumCounts().attempts();
   }
 
-  CallCounts sumCounts() {
+  private CallCounts sumCounts() {
     var sum = new CallCounts();
     servedCounts.addTo(sum);
     unservedCounts.addTo(sum);

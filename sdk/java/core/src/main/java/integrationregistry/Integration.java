@@ -227,11 +227,9 @@ public final class Integration {
   }
 
   /** Returns this integration's part of an instance report. */
-  synchronized ObjectNode report(Reporter.OptionalFields fields, boolean isLast) {
+  synchronized ObjectNode report(boolean isLast) {
     ObjectNode report = Field.JSON.createObjectNode().putPOJO("refused", refusal).putNull("release");
-    if (fields.messages()) {
-      messageCounts.addTo(report, fields.consumerState());
-    }
+    messageCounts.addTo(report);
     if (settings == null) {
       return report;
     }
@@ -247,10 +245,8 @@ public final class Integration {
         ObjectNode breaker = breakers.putObject(contract)
             .put("state", status.state().name().toLowerCase(Locale.ROOT))
             .put("since", status.since().toString());
-        if (fields.callerTimeouts()) {
-          gate.reportCallerTimeoutMs().ifPresent(ms -> breaker.put("caller_timeout_ms", ms));
-        }
-        counters.putPOJO(contract, selectReported(gate, fields).report(fields, isLast));
+        gate.reportCallerTimeoutMs().ifPresent(ms -> breaker.put("caller_timeout_ms", ms));
+        counters.putPOJO(contract, gate.servedCounts.report(isLast));
         if (gate.hasSharedLimits()) {
           ObjectNode shares = report.has("shares") ? (ObjectNode) report.get("shares") : report.putObject("shares");
           shares.putPOJO(contract, gate.reportShare(isLast));
@@ -258,16 +254,12 @@ public final class Integration {
       }
     });
     gates.forEach((contract, gate) -> {
-      boolean isLost = settings.release() > 0 && !counters.has(contract) && selectReported(gate, fields).hasCalls();
+      boolean isLost = settings.release() > 0 && !counters.has(contract) && gate.servedCounts.hasCalls();
       if (isLost && counters.size() < MAX_REPORTED_CONTRACTS && REPORTABLE_NAME.matcher(contract).matches()) {
-        counters.putPOJO(contract, selectReported(gate, fields).report(fields, isLast));
+        counters.putPOJO(contract, gate.servedCounts.report(isLast));
       }
     });
     return report;
-  }
-
-  private static CallCounts selectReported(Gate gate, Reporter.OptionalFields fields) {
-    return fields.mergesUnserved() ? gate.sumCounts() : gate.servedCounts;
   }
 
   /** Returns the gates that have counted calls without settings. */

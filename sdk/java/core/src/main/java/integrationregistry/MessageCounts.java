@@ -101,15 +101,9 @@ final class MessageCounts {
     }
   }
 
-  synchronized void addTo(ObjectNode report, boolean withState) {
+  synchronized void addTo(ObjectNode report) {
     ArrayNode messages = report.arrayNode();
-    entries.forEach((reader, entry) -> {
-      if (withState) {
-        entry.addStateTo(addTotals(messages, reader, entry.totals));
-      } else if (!entry.totals.isEmpty()) {
-        addTotals(messages, reader, entry.totals);
-      }
-    });
+    entries.forEach((reader, entry) -> entry.addStateTo(addTotals(messages, reader, entry.totals)));
     if (!messages.isEmpty()) {
       report.set("messages", messages);
     }

@@ -30,10 +30,6 @@ public enum Mode {
 
   private static Optional<Mode> find(String text) {
     String name = String.valueOf(text).strip();
-    if (name.equalsIgnoreCase("full")) {
-      throw new IllegalArgumentException("the mode full is gone: remove the mode, and sign the timeouts and tracing "
-          + "headers that you relied on, or set them in your client");
-    }
     return Arrays.stream(values()).filter(mode -> mode.name().equalsIgnoreCase(name)).findFirst();
   }
 }

@@ -28,8 +28,7 @@ import java.util.zip.GZIPInputStream;
 final class Remote {
   private static final String FEATURES =
       "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
-          + "grants, calendar-day, whole-calls, refused-calls, message-retries, consumer-state, graphql, "
-          + "graphql-codes, graphql-always, credential-failures, signed-mode, not-found-calls";
+          + "grants, calendar-day, message-retries, graphql, graphql-codes, graphql-always";
   static final String SDK = "integration-registry-sdk-java/"
       + Objects.requireNonNullElse(Remote.class.getPackage().getImplementationVersion(), "unknown");
   private static final int MAX_BODY_BYTES = 2_000_000;

@@ -29,44 +29,6 @@ final class Reporter {
   /** A redriven message that was processed. */
   record Resolution(long attempt, String group) {}
 
-  /**
-   * What the registry accepts in reports. Older ones refuse a report with fields that they don't know. One that has
-   * answered without accepting whole calls gets the calls without settings among the others.
-   */
-  record OptionalFields(
-      boolean latency,
-      boolean attempts,
-      boolean callerTimeouts,
-      boolean refused,
-      boolean notFound,
-      boolean credentialFailures,
-      boolean messages,
-      boolean consumerState,
-      boolean wholeCalls,
-      boolean mergesUnserved) {
-    static final OptionalFields NONE =
-        new OptionalFields(false, false, false, false, false, false, false, false, false, false);
-
-    static OptionalFields parse(JsonNode reply) {
-      boolean wholeCalls = reply.path("accepts_whole_calls").booleanValue();
-      return new OptionalFields(
-          reply.path("latency_buckets_ms").equals(Field.JSON.valueToTree(CallCounts.LATENCY_BUCKETS_MS)),
-          reply.path("accepts_attempts").booleanValue(),
-          reply.path("accepts_caller_timeouts").booleanValue(),
-          reply.path("accepts_refused").booleanValue(),
-          reply.path("accepts_not_found").booleanValue(),
-          reply.path("accepts_credential_failures").booleanValue(),
-          reply.path("accepts_messages").booleanValue(),
-          reply.path("accepts_consumer_state").booleanValue(),
-          wholeCalls,
-          !wholeCalls);
-    }
-
-    OptionalFields fallBack() {
-      return new OptionalFields(false, false, false, false, false, false, false, false, false, mergesUnserved);
-    }
-  }
-
   final Schedule schedule = new Schedule(this::report, Schedule::nowMs);
   private final Remote remote;
   private final Collection<Follower> followers;
@@ -76,7 +38,6 @@ final class Reporter {
   private final Set<String> loggedWarnings = ConcurrentHashMap.newKeySet();
   /** A name that was reported once keeps its place. */
   private final Set<Gate> unservedGates = new HashSet<>();
-  private volatile OptionalFields fields = OptionalFields.NONE;
 
   Reporter(Remote remote, Collection<Follower> followers, String instance) {
     this.remote = remote;
@@ -93,15 +54,7 @@ final class Reporter {
     if (!shouldReport()) {
       return;
     }
-    Future<?> sending = Threads.WORKERS.submit(() -> {
-      OptionalFields oldFields = fields;
-      send(true);
-      // A short job only learns from this answer which fields the registry accepts.
-      if (!fields.equals(oldFields)) {
-        send(true);
-      }
-      return null;
-    });
+    Future<?> sending = Threads.WORKERS.submit(() -> send(true));
     try {
       sending.get(LAST_REPORT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
@@ -123,9 +76,6 @@ final class Reporter {
       schedule.runWithin(seconds * Backoff.pickBetween(800, 1_000));
     } catch (IOException | RuntimeException e) {
       LOG.info("The report failed: {}", e.toString());
-      if (e instanceof StatusException refusal && (refusal.status == 400 || refusal.status == 422)) {
-        fields = fields.fallBack();
-      }
       schedule.pause(backoff.nextMs(StatusException.requestedWaitMs(e)));
       reportSoon();
     }
@@ -135,15 +85,14 @@ final class Reporter {
   private long send(boolean isLast) throws IOException, InterruptedException {
     List<Integration> servedIntegrations = listServed();
     var integrations = new HashMap<String, Object>();
-    servedIntegrations.forEach(integration -> integrations.put(integration.name(), integration.report(fields, isLast)));
+    servedIntegrations.forEach(integration -> integrations.put(integration.name(), integration.report(isLast)));
     var report = new HashMap<String, Object>(
         Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations));
-    Map<String, ?> unserved = fields.wholeCalls() ? reportUnserved(isLast) : Map.of();
+    Map<String, ?> unserved = reportUnserved(isLast);
     if (!unserved.isEmpty()) {
       report.put("unserved", unserved);
     }
     JsonNode reply = remote.post("instances", report, isLast);
-    fields = OptionalFields.parse(reply);
     reply.path("warnings").forEach(warning -> warnOnce("The registry warns: " + warning.asText()));
     for (Integration integration : servedIntegrations) {
       integration.acceptShares(reply.path("shares").path(integration.name()));
@@ -162,7 +111,7 @@ final class Reporter {
         }
         if (unservedGates.contains(gate)) {
           unserved.computeIfAbsent(follower.integration.name(), _ -> new HashMap<>())
-              .put(gate.contract, gate.unservedCounts.report(fields, isLast));
+              .put(gate.contract, gate.unservedCounts.report(isLast));
         } else {
           warnOnce("Some calls without settings are not reported: a report has at most " + MAX_UNSERVED_NAMES
               + " such names, each a plain line of up to 100 characters");
@@ -195,10 +144,7 @@ final class Reporter {
           .limit(MAX_ATTEMPTS_PER_REQUEST)
           .toList();
       List<Long> attempts = batch.stream().map(Resolution::attempt).toList();
-      var report = new HashMap<String, Object>(Map.of("integration", integration.name(), "attempts", attempts));
-      if (fields.consumerState()) {
-        report.put("group", group);
-      }
+      Map<String, Object> report = Map.of("integration", integration.name(), "attempts", attempts, "group", group);
       try {
         remote.post("dead-letters/resolved", report);
       } catch (StatusException e) {

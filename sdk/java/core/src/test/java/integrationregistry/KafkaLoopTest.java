@@ -184,7 +184,7 @@ class KafkaLoopTest {
 
   private String readObstacle() {
     var report = Field.JSON.createObjectNode();
-    shop.messageCounts.addTo(report, true);
+    shop.messageCounts.addTo(report);
     return report.at("/messages/0/stuck_on").asText();
   }
 

@@ -112,7 +112,7 @@ class KafkaStartTest {
 
   private String readObstacle() {
     var report = Field.JSON.createObjectNode();
-    shop.messageCounts.addTo(report, true);
+    shop.messageCounts.addTo(report);
     return report.at("/messages/0/stuck_on").asText();
   }
 }

@@ -28,21 +28,12 @@ class ModeTest {
   @ParameterizedTest
   @CsvSource({
     ",,SIGNED", ",'',SIGNED", ",' Off ',OFF", ",of,SIGNED", "' SIGNED',of,SIGNED", "off,signed,OFF",
-    "signed,OFF,OFF", "full,off,OFF"
+    "signed,OFF,OFF", "of,off,OFF"
   })
   void theOptionWinsUnlessTheVariableIsOff(String option, String variable, Mode expected) {
     RegistryBuilder builder = Registry.builder(null);
     builder.modeVariable = variable;
     assertEquals(expected, (option == null ? builder : builder.mode(option)).mode());
-  }
-
-  @ParameterizedTest
-  @CsvSource({"full,", ",' FULL '", "signed,full"})
-  void theModeFullIsRefusedWithItsUpgradeStep(String option, String variable) {
-    RegistryBuilder builder = Registry.builder("http://127.0.0.1");
-    builder.modeVariable = variable;
-    var refusal = assertThrows(IllegalArgumentException.class, () -> (option == null ? builder : builder.mode(option)).build());
-    assertEquals("the mode full is gone: remove the mode", refusal.getMessage().split(",")[0]);
   }
 
   @Test

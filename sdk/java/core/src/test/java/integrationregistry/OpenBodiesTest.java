@@ -11,9 +11,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.Test;
 
 class OpenBodiesTest {
-  private static final Reporter.OptionalFields ALL_FIELDS =
-      new Reporter.OptionalFields(true, true, true, true, true, true, true, true, true, false);
-
   @Test
   void aTotalOnlyFailsTheBodyThatIsRead() throws Exception {
     var provider = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -32,7 +29,7 @@ class OpenBodiesTest {
     } finally {
       provider.stop(0);
     }
-    JsonNode report = Field.JSON.valueToTree(integration.gate("api").servedCounts.report(ALL_FIELDS, true));
+    JsonNode report = Field.JSON.valueToTree(integration.gate("api").servedCounts.report(true));
     assertEquals(1, report.get("failures").asInt());
     assertEquals(1, report.get("timeouts").asInt());
     assertEquals(1, countSuccesses(report));
@@ -47,8 +44,8 @@ class OpenBodiesTest {
       var progress = new CallProgress(integration.settingsFor("api").contract("api"), gate, Long.MAX_VALUE);
       progress.handOver(progress.createBody(false));
     }
-    assertEquals(500, countSuccesses(Field.JSON.valueToTree(gate.unservedCounts.report(ALL_FIELDS, false))));
-    assertEquals(1_500, countSuccesses(Field.JSON.valueToTree(gate.unservedCounts.report(ALL_FIELDS, false))));
+    assertEquals(500, countSuccesses(Field.JSON.valueToTree(gate.unservedCounts.report(false))));
+    assertEquals(1_500, countSuccesses(Field.JSON.valueToTree(gate.unservedCounts.report(false))));
   }
 
   private static int countSuccesses(JsonNode report) {

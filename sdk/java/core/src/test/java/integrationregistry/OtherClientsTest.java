@@ -55,8 +55,7 @@ class OtherClientsTest {
     }
     assertEquals(new Integration.Attempts(0, 0), integration.attempts("api"));
     assertEquals(new Integration.Counters(4, 4, 0, 0, 0), integration.counters("api"));
-    var fields = Reporter.OptionalFields.parse(Field.JSON.readTree("{\"accepts_credential_failures\": true}"));
-    var report = Field.JSON.readTree(Field.JSON.writeValueAsString(integration.report(fields, true)));
+    var report = Field.JSON.readTree(Field.JSON.writeValueAsString(integration.report(true)));
     assertEquals(4, report.at("/counters/api/credential_failures").asInt());
   }
 
