@@ -1,4 +1,4 @@
-"""The SDKs of the released commits, taken from the history of this repository."""
+"""The commit of each release, and its SDKs, taken from the history of this repository."""
 
 import os
 import subprocess
@@ -33,15 +33,11 @@ def extract_sdks(commit: str, folder: Path) -> Path:
     return folder / "sdk"
 
 
-def build_java_commands(sdks: dict[str, Path], folder: Path) -> dict[str, list[str]]:
-    """Compile the programs once, with the oldest SDK. Return the command that runs them with each SDK."""
-    libraries = list_java_libraries()
-    classpaths = {TODAY: _build_todays_classpath()}
-    for release in COMMITS:
-        classpaths[release] = os.pathsep.join([str(folder / release), *libraries])
-        compile_java(list(sdks[release].glob("java/*/src/main/**/*.java")), classpaths[release], folder / release)
-    compile_java(list(PROGRAMS.glob("*.java")), classpaths["0.3.0"], folder)
-    return {release: ["java", *SMALL_JVM, "-cp", f"{folder}{os.pathsep}{path}"] for release, path in classpaths.items()}
+def build_java_command(sdks: Path, folder: Path) -> list[str]:
+    """Compile the program with the sources of this SDK, and return its command."""
+    classpath = os.pathsep.join([str(folder), *list_java_libraries()])
+    compile_java([*sdks.glob("java/core/src/main/**/*.java"), PROGRAMS / "Instance.java"], classpath, folder)
+    return ["java", *SMALL_JVM, "-cp", classpath, "Instance"]
 
 
 def list_java_libraries() -> list[str]:

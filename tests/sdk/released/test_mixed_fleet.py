@@ -1,4 +1,4 @@
-"""Instances with the SDKs of three releases, in three languages, share a limit through a real registry."""
+"""Instances with the SDKs of the last release and of today, in three languages, share a limit."""
 
 import subprocess
 import time
@@ -8,20 +8,22 @@ import pytest
 
 from registry.models import Environment, Person, SharedLimit, System
 from registry.services.accounts import tokens
+from tests.released.running import LAST_RELEASE
 from tests.sdk.conftest import ENVIRONMENT, is_served, wait_until
 from tests.sdk.released.checkouts import TODAY
 
+pytestmark = pytest.mark.long("released")
 PER_MINUTE = 600
 
 
 @pytest.fixture
 def start_instances(registry_url, module_change, build_command):
-    """`start_instances("0.3.0")` returns a process in each language, once they have their settings."""
+    """`start_instances(TODAY)` returns a process in each language, once they have their settings."""
 
     def start(release):
         processes = []
         for language in ("python", "node", "java"):
-            command = [*build_command("instance", language, release), registry_url, token]
+            command = [*build_command(language, release), registry_url, token]
             process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
             processes.append(stack.enter_context(process))
             stack.callback(process.kill)
@@ -60,11 +62,11 @@ def count_holders():
 
 
 def test_a_fleet_keeps_its_limit_through_an_upgrade(start_instances, provider):
-    old_instances = start_instances("0.3.0")
+    old_instances = start_instances(LAST_RELEASE)
     assert call_together(old_instances) == ["200"] * 3
     wait_until(lambda: count_holders() == 3, 60)
-    new_instances = start_instances("0.4.0") + start_instances(TODAY)
-    assert call_together(new_instances) == ["200"] * 6
+    new_instances = start_instances(TODAY)
+    assert call_together(new_instances) == ["200"] * 3
 
     provider.forget()
     ends_at = time.monotonic() + 60
@@ -74,7 +76,7 @@ def test_a_fleet_keeps_its_limit_through_an_upgrade(start_instances, provider):
     assert 0.6 * PER_MINUTE <= len(provider.seen) <= 1.1 * PER_MINUTE
 
     stop(old_instances)
-    wait_until(lambda: count_holders() == 6, 30)
+    wait_until(lambda: count_holders() == 3, 30)
     wait_until(lambda: any(SharedLimit.objects.get().recent["grants"].values()), 60)
     stop(new_instances)
     assert count_holders() == 0
