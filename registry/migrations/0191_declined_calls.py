@@ -11,7 +11,7 @@ ALTER TABLE registry_rollout
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0188_last_dead_letter"),)
+    dependencies = (("registry", "0190_end_replaced_rollouts"),)
 
     operations = (
         migrations.RunSQL(
