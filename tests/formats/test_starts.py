@@ -38,8 +38,10 @@ def test_an_empty_database_gets_the_last_release_in_one_step():
         *newer,
     ]
     operations = [operation for key in newer for operation in on_disk[key].operations]
-    # Django builds the models once, and up to twice more for each later operation that isn't plain SQL.
-    allowed_builds = 1 + 2 * sum(not isinstance(operation, migrations.RunSQL) for operation in operations)
+    # Django builds the models once, and up to twice more for each later operation that changes or uses them.
+    allowed_builds = 1
+    for operation in operations:
+        allowed_builds += 2 * (len(operation.state_operations) if isinstance(operation, migrations.RunSQL) else 1)
     assert 1 <= int(output.rpartition("builds:")[2]) <= allowed_builds
 
 
