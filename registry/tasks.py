@@ -30,6 +30,7 @@ from registry.services.importing import runs as import_runs
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
     alerts,
+    call_results,
     pact_broker,
     sampling,
     scenario_results,
@@ -234,6 +235,7 @@ survey = define("survey", surveys.run)
 take_traffic_snapshot = define("take_traffic_snapshot", sampling.take_snapshot)
 check_promises = define("check_promises", settling.settle_due, storing.refresh)
 sample_health = define("sample_health", sampling.sample)
+remember_calls = define("remember_calls", call_results.remember)
 continue_searches = define("continue_searches", content_search.continue_searches)
 continue_change_sets = define("continue_change_sets", runs.continue_all)
 continue_imports = define("continue_imports", lambda: import_runs.continue_all(import_runs.include_sheets(load_editor)))

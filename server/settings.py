@@ -372,6 +372,7 @@ CELERY_BEAT_SCHEDULE = {
     "read the last week of new telemetry servers": schedule_every(20.0, "read_past_telemetry"),
     "ask brokers about designed topics": schedule_every(60.0, "read_topic_settings"),
     "sample the health for charts": schedule_every(30.0, "sample_health"),
+    "remember whether versions work": schedule_every(60.0, "remember_calls"),
     "take a snapshot of the traffic": schedule_every(60.0 * 10, "take_traffic_snapshot"),
     "read the results of Pact brokers": schedule_every(60.0 * 15, "read_pact_brokers"),
     "run synthetic checks": schedule_every(10.0, "run_synthetic_checks"),

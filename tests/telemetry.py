@@ -24,6 +24,7 @@ from registry.models import Environment, Observation, Person, TelemetryServer
 from registry.services.monitoring.observations import comparing, reading, servers
 from server.launching.ports import find_free_port
 from server.supervise import is_responding
+from tests import database
 from tests.programs import find_program
 from tests.registry.dead_letters.brokers.servers import run_server
 
@@ -153,6 +154,13 @@ def connect(url: str, environment: str = "production", **settings: Any) -> Telem
     secret = settings.pop("secret", None)
     place, ada = Environment.objects.get(slug=environment), Person.objects.get(username="ada")
     return servers.connect(place, servers.Connection(url, **settings), secret=secret, by=ada)
+
+
+def backdate_releases():
+    """Telemetry only speaks for a version that was live when its calls were made."""
+    with database.without_triggers() as cursor:
+        cursor.execute("UPDATE registry_release SET released_at = released_at - interval '3 days'")
+        cursor.execute("UPDATE registry_liveperiod SET started_at = started_at - interval '3 days'")
 
 
 def run_worker(at: datetime | None = None) -> None:

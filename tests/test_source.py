@@ -174,6 +174,7 @@ def test_the_python_sdk_has_no_import_circle():
 
 def test_only_monitoring_names_the_tables_of_calls():
     models = "ProcessTotal|Traffic(Minute|Day|Total|Snapshot)|Observed(Pair|Day|Reading)|Measurement|HealthPoint"
+    models += "|VersionMinute"
     table = re.compile(rf"\b({models}|registry_({models.lower()})|traffic_totals)\b")
     outsiders = set()
     for folder in ("registry", "console", "api", "server"):
@@ -184,7 +185,7 @@ def test_only_monitoring_names_the_tables_of_calls():
 
     lists_of_all_tables = {"models/__init__", "access/scoping/tables", "services/dependents"}
     # The front stores reports without Django's models.
-    writers = {"delivery/report_store", "delivery/totals"}
+    writers = {"delivery/report_store", "delivery/totals", "delivery/version_totals"}
     assert outsiders == {f"registry/{name}.py" for name in lists_of_all_tables | writers}
 
 

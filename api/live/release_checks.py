@@ -21,7 +21,7 @@ PARAMETERS = (
     query_parameter("strict", "Has no effect, because the checks are always strict.", ("true", "false")),
     query_parameter(
         "require_results",
-        "With true, a scenario, a pact or a started synthetic check without a current result fails a check.",
+        "With true, a check fails if measured calls, a scenario, a pact or a started synthetic check have no result.",
         ("true", "false"),
     ),
 )
@@ -54,6 +54,8 @@ class ReleaseCheck(Shape):
     """The result in words."""
     fix: str
     """What to do if the check failed."""
+    applies: bool
+    """False if there is nothing to check, such as alerts that were never set up."""
 
 
 class ReleaseChecks(Shape):
@@ -61,6 +63,8 @@ class ReleaseChecks(Shape):
 
     can_release: bool
     """Whether no check failed."""
+    proof: Literal["works", "fails", "not_proven"]
+    """What the previous environment and the target show about this version."""
     version: str
     """The version that was checked."""
     environment: str
@@ -87,8 +91,8 @@ class CanRelease(Endpoint):
     def get(self, request: Request, slug: str) -> ReleaseChecks:
         """Check approval, promotion, instances, circuit breakers, alerts, dead letters and overrides.
 
-        The version is judged where it is live: in the previous environment and in the target. If nothing shows how it
-        works, `observed_calls` says so, and the target is judged instead.
+        The version is judged by its own calls in the previous environment and in the target. If it is not proven,
+        `observed_calls` says so, and the target's trouble stops it.
 
         Nothing is released. CI can use `python -m integration_registry can-release`, which is part of the SDK.
         """
@@ -105,6 +109,7 @@ class CanRelease(Endpoint):
         warnings += missing_secrets.list_warnings(plan)
         return ReleaseChecks(
             can_release=is_possible(checks),
+            proof=verdict.proof.value,
             warnings=warnings,
             version=revision.version,
             environment=target_environment.slug,

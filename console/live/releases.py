@@ -237,7 +237,7 @@ def _render_release_page(
         ],
         "warnings": warnings,
         "checks": [check for check in checks if check.state != "not_checked"],
-        "unchecked": [check for check in checks if check.state == "not_checked"],
+        "unchecked": [check for check in checks if check.state == "not_checked" and check.applies],
         **_build_diff_context(compare_plan(plan)),
     }
     return render(request, "console/live/release.html", context, status=status)

@@ -114,20 +114,27 @@ def _note_timeouts(totals: dict[str, Any], addition: Addition, now_s: int) -> No
         }
 
 
-def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
-    """Add up the reports of one contract, under the names of `totals.COLUMNS`."""
+def add_counters(additions: list[Addition]) -> dict[str, Any]:
+    """Add up the counts of calls and attempts, and their latency."""
     sums = _add_lists([addition.growth for addition in additions])
-    whole_sums = _add_lists([[0] * len(_WHOLE_COUNTS), *(addition.whole_growth for addition in additions)])
-    whole_calls = [addition.whole_calls for addition in additions if addition.whole_calls]
-    older = [addition.growth[len(TOTALS) :] for addition in additions if addition.whole_calls is None]
     return {
         "refused": _add_counted([addition.refused for addition in additions]),
         "not_found": _add_counted([addition.not_found for addition in additions]),
         "declined": _add_counted([addition.declined for addition in additions]),
         "credential_failures": sum(addition.credential_failures for addition in additions),
         **dict(zip(TOTALS, sums, strict=False)),
-        **dict(zip(_WHOLE_COUNTS, whole_sums, strict=False)),
         "latency": sums[len(TOTALS) :],
+    }
+
+
+def build_row(additions: list[Addition], interval_s: int) -> dict[str, Any]:
+    """Add up the reports of one contract, under the names of `totals.COLUMNS`."""
+    whole_sums = _add_lists([[0] * len(_WHOLE_COUNTS), *(addition.whole_growth for addition in additions)])
+    whole_calls = [addition.whole_calls for addition in additions if addition.whole_calls]
+    older = [addition.growth[len(TOTALS) :] for addition in additions if addition.whole_calls is None]
+    return {
+        **add_counters(additions),
+        **dict(zip(_WHOLE_COUNTS, whole_sums, strict=False)),
         "older_latency": _add_lists(older),
         "success_latency": whole_sums[_SUCCESSES],
         "failure_latency": whole_sums[_SUCCESSES.stop :],

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from pydantic_core import from_json, to_json
 
-from . import message_store, share_store, totals, unserved_store
+from . import message_store, share_store, totals, unserved_store, version_totals
 from .features import CONSUMER_STATE, CREDENTIAL_FAILURES, GRANTS, NOT_FOUND_CALLS, REFUSED_CALLS, ROLLOUTS, WHOLE_CALLS
 from .increases import Addition, advance_totals
 from .reports import (
@@ -23,6 +23,7 @@ from .reports import (
 )
 from .share_store import LimitKey
 from .shares import Claim, Share
+from .version_totals import VersionKey
 
 Allotments = dict[str, dict[str, Share]]
 """The shares of one instance, by integration and contract."""
@@ -160,6 +161,7 @@ class Batch:
     additions: dict[totals.ContractKey, list[Addition]] = field(default_factory=lambda: defaultdict(list))
     senders: dict[totals.ContractKey, list[tuple[int, str]]] = field(default_factory=lambda: defaultdict(list))
     """For each of the additions, the ID of its system and the slug of the integration."""
+    versions: dict[VersionKey, list[Addition]] = field(default_factory=lambda: defaultdict(list))
     messages: list[dict[str, Any]] = field(default_factory=list)
     rollouts: dict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     claims: dict[LimitKey, dict[str, Claim]] = field(default_factory=lambda: defaultdict(dict))
@@ -184,6 +186,7 @@ class Batch:
             if is_counted and not addition.is_empty:
                 self.additions[place.integration_id, place.environment_id, contract].append(addition)
                 self.senders[place.integration_id, place.environment_id, contract].append((place.system_id, slug))
+                self.versions[self._find_version(place, contract, reported, previous)].append(addition)
                 if gap_s <= 2 * self.interval_s:
                     calls, failures, _, rejected, *_ = growth
                     last_calls[contract] = (calls + rejected, min(failures, calls) + rejected)
@@ -207,6 +210,15 @@ class Batch:
         counts = {"counters": counters, "shares": shares, "last_calls": last_calls, "messages": messages}
         postponements = message_store.advance_postponements(reported.postponements, previous.postponements, self.now)
         self.rows.append(_build_row(reported, place) | process | counts | {"postponements": postponements})
+
+    def _find_version(
+        self, place: ReportTarget, contract: str, reported: IntegrationReport, previous: Previous
+    ) -> VersionKey:
+        """An SDK reports as soon as it has a new release, so the calls in that report are taken as earlier ones."""
+        key = (place.integration_id, place.environment_id, contract)
+        if previous.reported_at and previous.release not in (None, reported.release):
+            return VersionKey(*key, previous.release, None, previous.reported_at)
+        return VersionKey(*key, reported.release, reported.content_hash, self.now)
 
     def _give_back(self, report: Report, key: LimitKey, last_use: Mapping[str, Any]) -> None:
         """Free the share of a limit that is no longer shared. The process won't name it in its last report."""
@@ -248,6 +260,7 @@ def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interva
         if report.unserved
     ]
     _add_calls(cursor, batch, reporters, places)
+    version_totals.add(cursor, batch.versions, now)
     message_store.add(cursor, batch.messages, now)
     allotments = share_store.divide_limits(cursor, batch.claims, now, interval_s)
     return [_select_allotments(report, places, allotments) for report in reports]

@@ -60,20 +60,20 @@ def build_day_statement(table: str, owner_columns: str) -> str:
 
 
 _ROWS = f"jsonb_to_recordset(%(rows)s::jsonb) AS grown (integration_id bigint, {COLUMNS})"
-_OPTIONAL_COUNTERS = "refused, not_found, declined, credential_failures"
-_MINUTE_COLUMNS = f"integration_id, environment_id, contract, {', '.join(COUNTERS)}, {_OPTIONAL_COUNTERS}"
-_ADD_TO_MINUTE = f"""
+_OPTIONAL_COUNTERS = ("refused", "not_found", "declined")
+MINUTE_COUNTERS = (*COUNTERS, "credential_failures", *_OPTIONAL_COUNTERS)
+ADD_TO_MINUTE = ", ".join((_add_counts(*COUNTERS, "credential_failures"), *map(_add_optional, _OPTIONAL_COUNTERS)))
+_MINUTE_COLUMNS = f"integration_id, environment_id, contract, {', '.join(MINUTE_COUNTERS)}"
+_INSERT_MINUTE = f"""
     INSERT INTO registry_trafficminute AS stored ({_MINUTE_COLUMNS}, minute)
     SELECT {_MINUTE_COLUMNS}, %(minute)s FROM {_ROWS}
-    WHERE greatest({", ".join(TOTALS)}, {_OPTIONAL_COUNTERS}) > 0
-    ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET
-        {_add_counts(*COUNTERS, "credential_failures")},
-        {_add_optional("refused")}, {_add_optional("not_found")}, {_add_optional("declined")}
+    WHERE greatest({", ".join((*TOTALS, "credential_failures", *_OPTIONAL_COUNTERS))}) > 0
+    ON CONFLICT (integration_id, environment_id, contract, minute) DO UPDATE SET {ADD_TO_MINUTE}
 """  # noqa: S608
 _TOTAL_COLUMNS = f"integration_id, environment_id, contract, {', '.join(TOTALS)}, refused, latency"
 # Only contracts of a released design have a total, so that a service with invented names can't create any number of
 # time series.
-_IS_RELEASED = """EXISTS (
+IS_RELEASED = """EXISTS (
     SELECT FROM registry_indexedcontract designed
     JOIN registry_release release ON release.revision_id = designed.revision_id
     WHERE release.integration_id = grown.integration_id AND release.environment_id = grown.environment_id
@@ -81,12 +81,12 @@ _IS_RELEASED = """EXISTS (
 )"""
 _FIND_RELEASED = f"""
     SELECT * FROM unnest(%s::bigint[], %s::bigint[], %s::text[]) AS grown (integration_id, environment_id, contract)
-    WHERE {_IS_RELEASED}
+    WHERE {IS_RELEASED}
 """  # noqa: S608
 _ADD_TO_TOTAL_AND_DAY = f"""
     WITH grown AS (
         SELECT * FROM {_ROWS}
-        WHERE {_IS_RELEASED}
+        WHERE {IS_RELEASED}
         ORDER BY integration_id, environment_id, contract COLLATE "C"
     ), days AS ({build_day_statement("registry_trafficday", "integration_id")})
     INSERT INTO registry_traffictotal AS stored ({_TOTAL_COLUMNS}) SELECT {_TOTAL_COLUMNS} FROM grown
@@ -103,7 +103,7 @@ def add(
     if not additions:
         return set()
     parameters = build_parameters(additions, ("integration_id", "environment_id", "contract"), now, interval_s)
-    cursor.execute(_ADD_TO_MINUTE, parameters)
+    cursor.execute(_INSERT_MINUTE, parameters)
     cursor.execute(_ADD_TO_TOTAL_AND_DAY, parameters)
     return set(additions).difference(cursor.fetchall())
 

@@ -67,6 +67,7 @@ from .monitoring.traffic import (
     UnservedDay,
     UnservedTotal,
 )
+from .monitoring.version_calls import CallResult, VersionMinute
 from .notices import Delivery, DeliveryAttempt, InboxWatch, Notice, Nudge, Webhook
 from .organisation import Organisation, ReviewMode
 from .outbox import OutboxMessage

@@ -295,6 +295,12 @@ class Reading:
     def period(self) -> str:
         return f"from {self.starts_at:%H:%M:%S} to {self.ends_at:%H:%M:%S} UTC"
 
+    def describe_in(self, environment_name: str) -> str:
+        if not self.is_known:
+            return f"Not known for {self.contract} in {environment_name}. {self.reason}"
+        day = "" if self.ends_at.date() == datetime.now(UTC).date() else f" on {self.ends_at:%-d %B}"
+        return f"{self.source}: {self.sentence} in {environment_name}{day} {self.period}. {self.reason}".strip()
+
     def may_hide_outage(self, now_s: float) -> bool:
         """A job's metrics vanish whenever it ends, so that is only suspicious for a while."""
         if self.doubt == Doubt.VANISHED:

@@ -4,7 +4,17 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import NamedTuple
 
-from .current import FEW_CALLS, MIN_FAILURES, SDK, WINDOW_S, Reading, are_refused, is_failing_share, lack_successes
+from .current import (
+    FEW_CALLS,
+    MIN_EVIDENCE,
+    MIN_FAILURES,
+    SDK,
+    WINDOW_S,
+    Reading,
+    are_refused,
+    is_failing_share,
+    lack_successes,
+)
 
 
 class Minute(NamedTuple):
@@ -71,13 +81,15 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
     return reading
 
 
-def read_last_calls(minutes: Sequence[Minute]) -> Reading | None:
-    """Read the newest minutes that have enough calls to be judged, however old they are."""
-    last: list[Minute] = []
-    for minute in minutes:
-        if minute.attempted and sum(own.attempted for own in last) < MIN_FAILURES:
-            last.append(minute)
-    return read_minutes(last, last[-1].starts_s, last[0].starts_s + 60) if last else None
+def read_since_repair(minutes: Sequence[Minute], ends_s: float) -> Reading:
+    """Leave out earlier trouble, once so many calls had none that several would have had it at its rate."""
+    calm = list(takewhile(lambda minute: not minute.failed and not minute.refused, minutes))
+    if calm and len(calm) < len(minutes):
+        earlier = add_minutes(minutes[len(calm) :])
+        troubled_share = (earlier.failed + (earlier.refused or 0)) / earlier.attempted
+        if add_minutes(calm).succeeded * troubled_share >= MIN_EVIDENCE:
+            minutes = calm
+    return read_minutes(minutes, min(minutes[-1].starts_s, ends_s), ends_s)
 
 
 def _find_cause(minutes: Sequence[Minute]) -> str:

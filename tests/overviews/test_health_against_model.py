@@ -24,7 +24,7 @@ from registry.models import (
 from registry.services.accounts import tokens
 from registry.services.catalog import entries
 from registry.services.live import checked_versions
-from registry.services.monitoring import sampling, scenario_results
+from registry.services.monitoring import call_results, sampling, scenario_results
 from registry.services.monitoring.promises import storing
 from tests import letters
 from tests.api.conftest import make_token_client
@@ -104,23 +104,21 @@ class Place:
         return self.mark == "quiet" and self.call_state == "good" and self.traffic != "working, older SDK"
 
     @property
-    def did_last_calls_fail(self):
-        """Three calls are too few, so the gate also looks at the step before them."""
-        telling = [traffic for traffic in self.past_traffic[-2:] if traffic != "2 of 3 fail"]
-        return bool(telling) and Place(self.signed_percent, telling[-1]).call_state in ("broken", "attention")
+    def last_telling_state(self):
+        """The gate remembers what the last calls showed that showed anything."""
+        states = [Place(self.signed_percent, traffic).call_state for traffic in self.past_traffic]
+        return next((state for state in reversed(states) if state != "unproven"), "unproven")
 
     def predict_gate(self, now):
         previous_hour = now.replace(minute=0, second=0) - timedelta(hours=1)
         gate = {
-            "observed_errors": {"good": "passed", "unproven": "not_checked"}.get(self.call_state, "failed"),
+            "observed_errors": {"good": "passed", "unproven": "not_checked"}.get(self.last_telling_state, "failed"),
             "circuit_breakers": "failed" if self.is_breaker_open else "passed",
             "alerts": "failed" if self.is_alert_firing else "passed",
             "synthetic_checks": "passed" if self.does_check_run else "not_checked",
             "tests": "failed" if self.does_test_fail else "passed",
             "dead_letters": "passed" if self.is_queue_read else "not_checked",
         }
-        if self.traffic == "silent" and self.did_last_calls_fail:
-            gate["observed_errors"] = "failed"
         if self.does_check_fail:
             gate["synthetic_checks"] = "failed"
         if any(at >= previous_hour for at in self.failed_messages):
@@ -178,6 +176,7 @@ class Story:
             self.read_queue(own_slug)
         sampling.sample()
         storing.refresh()
+        call_results.remember()
 
     def report(self, slug):
         """Like an SDK, first ask which counters the registry takes."""

@@ -1,4 +1,4 @@
-"""A seeded mix of versions, traffic and trouble in two environments. A plain model says what `can-release` answers."""
+"""A seeded mix of versions, traffic, rollbacks and trouble. A plain model says what `can-release` answers."""
 
 import random
 from dataclasses import dataclass, field
@@ -8,17 +8,27 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Alert, DeadLetterGroup, Environment, Integration, SyntheticCheck
-from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.services.live import checked_versions, releases
 from registry.services.live.instances import Breaker, Counters
+from registry.services.monitoring import call_results
 from tests import letters
 from tests.registry.services.monitoring.pipeline import API, Pipeline, fix_typo, hold_production
 from tests.reporting import send_report
 
 MINUTE = timedelta(minutes=1)
 SUBJECTS = {"observed_errors", "circuit_breakers", "alerts", "synthetic_checks", "dead_letters"}
-STEPS = {"wait": 8, "call": 8, "approve": 3, "promote": 1, "go_back": 1}
-STEPS |= {"switch_breaker": 1, "switch_alert": 1, "run_check": 1, "fail_message": 1, "recover": 3}
+STEPS = {"wait": 6, "call": 12, "approve": 4, "promote": 2, "go_back": 2}
+STEPS |= {"switch_breaker": 1, "switch_alert": 1, "run_check": 1, "fail_message": 1, "recover": 4}
+TRAFFIC = {
+    "works": Counters(100, succeeded=100),
+    "two work": Counters(2, succeeded=2),
+    "lookups miss": Counters(100, not_found=80, succeeded=20),
+    "fails": Counters(100, 80, succeeded=20),
+    "two fail": Counters(2, 2, succeeded=0),
+    "declined": Counters(100, succeeded=0),
+    "two are declined": Counters(2, succeeded=0),
+}
+WORKING, FAILING = {"works", "two work", "lookups miss"}, {"fails", "two fail", "declined"}
 LONG_AGO = datetime.fromisoformat("2000-01-01T00:00Z")
 
 
@@ -28,58 +38,66 @@ class Place:
 
     version: str = "1.0"
     live_since: datetime = LONG_AGO
-    calls: list[tuple[datetime, int]] = field(default_factory=list)
-    """When a hundred calls were made, and how many of them failed."""
+    own_answers: dict[str, str] = field(default_factory=dict)
+    """What the last telling calls of each version showed."""
+    worked: set[str] = field(default_factory=set)
+    replaced_answers: dict[str, str] = field(default_factory=dict)
+    failed_at: datetime | None = None
+    """When calls failed, unless they have worked since."""
     failed_messages: list[datetime] = field(default_factory=list)
     is_breaker_open: bool = False
     is_alert_firing: bool = False
     check_outcome: str = ""
-    checked_at: datetime = LONG_AGO
 
-    def list_failure_counts(self, now, since):
-        """Calls are counted by the minute, for five minutes."""
-        first_minute = max(now - 5 * MINUTE, since).replace(second=0)
-        return [failures for at, failures in self.calls if at >= first_minute]
+    def note_calls(self, traffic, now):
+        if traffic in WORKING:
+            self.own_answers[self.version], self.failed_at = "works", None
+            self.worked.add(self.version)
+        elif traffic in FAILING:
+            self.own_answers[self.version], self.failed_at = "fails", now
 
-    def list_own_failure_counts(self, now, since):
-        """Only the minutes in which no report can have calls of the version before."""
-        return self.list_failure_counts(now, since + timedelta(seconds=REPORT_EVERY_SECONDS) + MINUTE)
-
-    def list_trouble(self, now, live_since=None):
-        is_own, since = live_since is not None, live_since or LONG_AGO
-        windows: tuple[list[int], ...] = (
-            self.list_failure_counts(now, since),
-            self.list_own_failure_counts(now, since),
+    def replace_version(self, version, now):
+        answer = self.judge_calls(self.version)
+        self.replaced_answers[self.version] = (
+            "not_proven" if answer == "fails" and self.version in self.worked else answer
         )
-        if is_own and not windows[0]:
-            first_minute = max(now - 120 * MINUTE, since).replace(second=0)
-            last_minute = max((at for at, _ in self.calls), default=LONG_AGO).replace(second=0)
-            windows += ([failures for at, failures in self.calls if at >= max(first_minute, last_minute)],)
+        self.version, self.live_since = version, now
+
+    def judge_calls(self, version):
+        if version != self.version:
+            return self.replaced_answers.get(version, "not_proven")
+        return self.own_answers.get(version, "fails" if self.failed_at else "not_proven")
+
+    def list_trouble(self, now, since):
         previous_hour = now.replace(minute=0, second=0) - 60 * MINUTE
         is_bad = {
-            "observed_errors": any(sum(counts) > 5 * len(counts) for counts in windows),
             "circuit_breakers": self.is_breaker_open,
             "alerts": self.is_alert_firing,
             "synthetic_checks": self.check_outcome == "failed",
             "dead_letters": any(at >= max(previous_hour, since) for at in self.failed_messages),
         }
-        return {subject for subject in SUBJECTS if is_bad[subject]}
-
-    def has_evidence(self, now):
-        has_calls = self.list_own_failure_counts(now, self.live_since)
-        return bool(has_calls or self.checked_at > self.live_since or self.list_trouble(now, self.live_since))
+        return {subject for subject, is_true in is_bad.items() if is_true}
 
 
 def predict(version, staging, production, now):
-    """Return the subjects that stop the release, the number of warnings, and whether the version has evidence."""
-    own_places = [place for place in (staging, production) if place.version == version]
-    if not any(place.has_evidence(now) for place in own_places):
-        return production.list_trouble(now), 0, False
-    stops = set()
-    for place in own_places:
-        stops |= place.list_trouble(now, place.live_since)
-    warning_count = 0 if production.version == version else len(production.list_trouble(now))
-    return stops, warning_count, True
+    """Return the answer, the subjects that stop the release, and the number of warnings."""
+    stops, answers = set(), set()
+    for place in (staging, production):
+        answers.add(place.judge_calls(version))
+        if place.version == version:
+            stops |= place.list_trouble(now, place.live_since)
+    if "fails" in answers:
+        stops.add("observed_errors")
+    trouble = set()
+    if production.version != version:
+        trouble = production.list_trouble(now, LONG_AGO)
+        if production.failed_at and production.failed_at > now - 120 * MINUTE:
+            trouble.add("observed_errors")
+    if stops:
+        return "fails", stops, len(trouble)
+    if "works" in answers:
+        return "works", stops, len(trouble)
+    return "not_proven", trouble, 0
 
 
 class Story:
@@ -93,6 +111,7 @@ class Story:
         monkeypatch.setattr(timezone, "now", lambda: self.now)
         self.places = {"staging": Place(), "production": Place()}
         self.versions = ["1.0"]
+        self.last_calls = {}
         self.environments = {slug: Environment.objects.get(slug=slug) for slug in self.places}
         self.sources = {
             slug: letters.create_source(self.integration, letters.create_broker(environment), by=approver)
@@ -105,23 +124,36 @@ class Story:
 
     def take_step(self):
         [step] = self.random.choices(list(STEPS), list(STEPS.values()))
-        slug = self.random.choice(list(self.places))
+        slug = self.random.choice(["staging", "staging", "production"])
         self.now += timedelta(seconds=7)
-        getattr(self, step)(slug)
+        detail = getattr(self, step)(slug) or ""
         self.report()
-        return f"{self.now:%H:%M:%S} {step} {slug}"
+        if self.random.random() < 0.5:
+            call_results.remember()
+        return f"{self.now:%H:%M:%S} {step} {slug} {detail}"
 
-    def report(self):
+    def report(self, calling_slug="", counters=None):
+        """A service runs all the time, and a test of its own makes the calls."""
         for slug, place in self.places.items():
-            counters = Counters(100 * len(place.calls), sum(failures for _, failures in place.calls))
-            breaker = Breaker("open" if place.is_breaker_open else "closed", self.now)
-            send_report(slug, environment=slug, counters={"payments-api": counters}, breakers={"payments-api": breaker})
+            release = releases.get_in_force(self.integration, self.environments[slug]).number
+            breakers = {"payments-api": Breaker("open" if place.is_breaker_open else "closed", self.now)}
+            send_report(slug, environment=slug, release=release, breakers=breakers)
+            if slug == calling_slug:
+                send_report("test", environment=slug, release=release, started_at=self.now, counters=counters)
 
     def wait(self, slug):
-        self.now += self.random.choice([1, 1, 2, 4, 50]) * MINUTE
+        self.now += self.random.choice([1, 4, 50, 130]) * MINUTE
 
     def call(self, slug):
-        self.places[slug].calls.append((self.now, self.random.choice([0, 0, 2, 80])))
+        """Two runs of one version would be judged together, unless there are some minutes between them."""
+        place = self.places[slug]
+        if self.last_calls.get(slug) == place.live_since:
+            self.now += 7 * MINUTE
+        self.last_calls[slug] = place.live_since
+        traffic = self.random.choice(list(TRAFFIC))
+        place.note_calls(traffic, self.now)
+        self.report(slug, {"payments-api": TRAFFIC[traffic]})
+        return traffic
 
     def approve(self, slug):
         if len(self.versions) < 4:
@@ -142,8 +174,7 @@ class Story:
             self.note_release(slug, version)
 
     def note_release(self, slug, version):
-        self.places[slug].version = version
-        self.places[slug].live_since = self.now
+        self.places[slug].replace_version(version, self.now)
 
     def switch_breaker(self, slug):
         self.places[slug].is_breaker_open = not self.places[slug].is_breaker_open
@@ -164,7 +195,6 @@ class Story:
     def run_check(self, slug, outcome=""):
         place = self.places[slug]
         place.check_outcome = outcome or self.random.choice(["passed", "failed"])
-        place.checked_at = self.now
         run = {"outcome": place.check_outcome, "checked_at": self.now, "duration_ms": 5, "stale_at": None}
         run["target_hash"] = checked_versions.hash_target(self.integration.in_force.record, "payments-api", slug)
         SyntheticCheck.objects.update_or_create(
@@ -197,12 +227,14 @@ class Story:
         stops = {subject for subject in SUBJECTS if states.get(subject) == "failed"}
         other_version = f"{self.places['production'].version} has trouble in Production."
         warning_count = sum(warning.startswith(other_version) for warning in answer["warnings"])
-        return stops, warning_count, "observed_calls" not in states
+        assert ("observed_calls" in states) == (answer["proof"] == "not_proven")
+        assert states.get("observed_errors") != "passed" or answer["proof"] != "not_proven"
+        return answer["proof"], stops, warning_count
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "seed", [*range(6), *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(6, 20))]
+    "seed", [*range(2), *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(2, 20))]
 )
 def test_the_gate_answers_as_the_model_does(approved, ann, zoe, sign, monkeypatch, seed):
     hold_production()
@@ -211,6 +243,5 @@ def test_the_gate_answers_as_the_model_does(approved, ann, zoe, sign, monkeypatc
     for _ in range(30):
         steps.append(story.take_step())
         for version in sorted({story.places["staging"].version, story.random.choice(story.versions)}):
-            stops, warning_count, has_evidence = story.ask(version)
             expected = predict(version, story.places["staging"], story.places["production"], story.now)
-            assert (stops, warning_count, has_evidence) == expected, (version, steps)
+            assert story.ask(version) == expected, "\n".join([version, *steps])

@@ -17,7 +17,7 @@ from tests.console.browsing import sign_in, text
 from tests.traffic.recording import ALWAYS_HEALTHY, GRPC_PROVIDERS, PHASES
 from tests.traffic.shop import FAILING_PROVIDERS
 
-FIGURE = re.compile(r"(([\d.]+)( %)? of ([\d,]+) calls failed) in Production from (\S+) to (\S+) UTC")
+FIGURE = re.compile(r"(([\d.]+)( %)? of ([\d,]+) calls failed) in Production (?:on \d+ \w+ )?from (\S+) to (\S+) UTC")
 CAUSES = {
     "failing": ("The service returned status 500.", "The service returned status UNIMPLEMENTED."),
     "hanging": ("Calls hit the read timeout of 500 ms.",) * 2,
@@ -35,6 +35,7 @@ class Judge:
         """The recording is played from a midnight on, so that the time of day is its own time."""
         self.minute = 0
         self.deviations = []
+        telemetry.backdate_releases()
 
     def list_samples(self, *, every=1, until_minute=100):
         """With `every=4`, the targets are scraped once a minute."""

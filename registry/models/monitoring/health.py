@@ -36,8 +36,7 @@ _HEALTH = f"""
         'starts_s', extract(epoch FROM asked.starts_at),
         'observed', ARRAY(
             SELECT jsonb_build_array(environment_id, contract, extract(epoch FROM read_at), reading)
-            FROM registry_observedreading WHERE {_OWN_ROWS} AND (reading ->> 'doubt' <> ''
-                OR (reading['ends_s']::float > extract(epoch FROM asked.since)) IS NOT FALSE)),
+            FROM registry_observedreading WHERE {_OWN_ROWS}),
         'minutes', ARRAY(
             SELECT jsonb_build_array(
                 environment_id, contract, extract(epoch FROM minute),
@@ -62,8 +61,8 @@ _HEALTH = f"""
                 WHERE {_OWN_ROWS} AND minute >= asked.starts_at AND failures + rejected > 0
                 UNION SELECT integration_id, environment_id FROM registry_observedreading
                 WHERE {_OWN_ROWS} AND reading ? 'failed') place))
-    FROM (SELECT {{}}, ARRAY{{}}, {{}}::timestamptz, {{}}::timestamptz, {{}}::timestamptz)
-        AS asked (integration, environments, starts_at, reported_since, since)"""  # noqa: S608
+    FROM (SELECT {{}}, ARRAY{{}}, {{}}::timestamptz, {{}}::timestamptz)
+        AS asked (integration, environments, starts_at, reported_since)"""  # noqa: S608
 Place = tuple[int, str]
 """The ID of an environment, and the name of a contract."""
 
@@ -180,13 +179,7 @@ def select_environment_ids(environment: str) -> Sql:
     return Sql(_ENVIRONMENTS, Value(environment), Value(environment), output_field=models.IntegerField())
 
 
-def select_health(environment: str = "", *, since: datetime | None = None) -> Sql:
-    """Return an annotation of integrations, for `Health.parse`.
-
-    With `since`, leave out what ended before that time. A doubt lasts, however old its last calls are.
-    """
-    starts_at = find_window_start()
-    if since:
-        starts_at = max(starts_at, round_down(since, 60))
-    times = (starts_at, timezone.now() - REPORTING_WINDOW, Value(since, models.DateTimeField()))
+def select_health(environment: str = "") -> Sql:
+    """Return an annotation of integrations, for `Health.parse`."""
+    times = (find_window_start(), timezone.now() - REPORTING_WINDOW)
     return Sql(_HEALTH, "pk", select_environment_ids(environment), *times, output_field=models.JSONField())

@@ -17,6 +17,8 @@ class Check:
     state: State
     text: str
     fix: str = ""
+    applies: bool = True
+    """False if there is nothing to check, such as alerts that were never set up."""
 
 
 def is_possible(checks: list[Check]) -> bool:

@@ -7,16 +7,20 @@ from django.utils import timezone
 
 from registry.design.quantities.plurals import join_words
 from registry.models import Environment, Integration, LivePeriod, Revision
-from registry.services.gates.checks import Check, check_requirement
-from registry.services.gates.health_checks import HealthChecks, check_health
+from registry.services.gates.call_proofs import Calls
+from registry.services.gates.checks import Check, check_requirement, is_possible
+from registry.services.gates.health_checks import check_health
 from registry.services.live import board, effective_results, pact_status, releases
 from registry.services.live.plans import notes, obstacles, risks
 from registry.services.live.plans.loading import load_plan
 from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.risks import list_missing_urls
-from registry.services.live.plans.state import Action, Step
+from registry.services.live.plans.state import Action, EnvironmentState, Step
+from registry.services.monitoring import call_results
 from registry.services.monitoring.promises.promise import State
+from registry.services.monitoring.promises.situation import Situation, load_row
 from registry.services.monitoring.promises.testing import judge_result
+from registry.telemetry.current import Proof
 
 RENAMED_TEST_ADVICE = (
     "A renamed or deleted test stays failed, because it may belong to another shard. "
@@ -29,6 +33,18 @@ class Verdict:
     checks: list[Check]
     warnings: list[str]
     """What goes wrong in an environment, but doesn't speak against the version."""
+    proof: Proof = Proof.NOT_PROVEN
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """What one environment says."""
+
+    proof: Proof
+    checks: list[Check]
+    trouble: list[Check]
+    """The failed checks of another version that is live there."""
+    is_measured: bool
 
 
 def check_release(integration: Integration, revision: Revision, environment: Environment) -> list[Check]:
@@ -54,10 +70,10 @@ def check_plan(plan: Plan, *, requires_results: bool = False) -> Verdict:
         _check_tests(integration, revision, requires_results=requires_results),
         *health.checks,
         _check_override(plan),
-        _check_rollbacks(plan),
+        _check_rollbacks(plan, health.proof),
         _check_contracts(plan),
     ]
-    return Verdict(checks, health.warnings)
+    return replace(health, checks=checks)
 
 
 def list_url_warnings(plan: Plan) -> list[str]:
@@ -67,54 +83,66 @@ def list_url_warnings(plan: Plan) -> list[str]:
 
 
 def _judge_health(plan: Plan, revision: Revision, *, requires_results: bool) -> Verdict:
-    """Judge the version where it is live. Without evidence of it, judge whatever is live in the target."""
-    integration, target = plan.state.integration, plan.before
-    places = _check_where_live(plan, revision, requires_results=requires_results)
-    if not any(place.has_evidence for place in places):
-        text = (
-            f"No recent calls, messages or synthetic checks show how {revision.version} works, "
-            f"so what is live in {plan.environment.name} is judged instead."
-        )
-        fallback = check_health(integration, target, revision, requires_results=requires_results)
-        return Verdict([Check("observed_calls", "not_checked", text), *fallback.checks], [])
+    """Judge the version in the previous environment and in the target, and the target's own trouble."""
+    source = plan.state.get_source(plan.environment)
+    previous = source and _judge_place(plan, source, revision, requires_results=requires_results)
+    target = _judge_place(plan, plan.before, revision, requires_results=requires_results)
+    places = [previous, target] if previous else [target]
+    proofs = {place.proof for place in places}
+    proof = next((proof for proof in (Proof.FAILS, Proof.WORKS) if proof in proofs), Proof.NOT_PROVEN)
+    checks = [check for place in places for check in place.checks]
     warnings = []
-    is_live_in_target = any(place.environment == plan.environment for place in places)
-    if target.revision and not is_live_in_target:
-        other = check_health(integration, target, target.revision, requires_results=requires_results)
-        for failure in other.failures:
-            warnings.append(f"{target.revision.version} has trouble in {plan.environment.name}. {failure.text}")
-    return Verdict(_merge_places(places), warnings)
-
-
-def _check_where_live(plan: Plan, revision: Revision, *, requires_results: bool) -> list[HealthChecks]:
-    """Check the previous environment and the target, if they serve the version. A rollout serves it too."""
-    live_since = dict(LivePeriod.objects.now().filter(revision=revision).values_list("environment", "started_at"))
-    places = []
-    for current in (plan.state.get_source(plan.environment), plan.before):
-        if current and (since := live_since.get(current.environment.pk)):
-            places.append(
-                check_health(
-                    plan.state.integration, current, revision, live_since=since, requires_results=requires_results
-                )
-            )
-    return places
-
-
-def _merge_places(places: list[HealthChecks]) -> list[Check]:
-    """Return one check for each subject, because programs look a check up by its name."""
+    if proof == Proof.NOT_PROVEN:
+        is_required = requires_results and previous is not None and previous.is_measured
+        checks = [_check_unproven(revision, is_required=is_required), *checks, *target.trouble]
+    elif served := plan.before.revision:
+        warnings = [f"{served.version} has trouble in {plan.environment.name}. {own.text}" for own in target.trouble]
+    # Programs look a check up by its name, so each name is there once.
     checks_by_name = defaultdict(list)
-    for place in places:
-        for check in place.checks:
-            checks_by_name[check.name].append(check)
-    return [_merge_checks(checks) for checks in checks_by_name.values()]
+    for check in checks:
+        checks_by_name[check.name].append(check)
+    return Verdict([_merge_checks(named) for named in checks_by_name.values()], warnings, proof)
+
+
+def _judge_place(plan: Plan, current: EnvironmentState, revision: Revision, *, requires_results: bool) -> Place:
+    integration, environment = plan.state.integration, current.environment
+    situation = Situation(load_row(integration, environment))
+    calls = Calls(environment, situation.readings, call_results.load(integration, environment, situation.readings))
+    period = LivePeriod.objects.filter(revision=revision, environment=environment).order_by("pk").last()
+    live_since = period.started_at if period and not period.ended_at else None
+    health = check_health(integration, current, situation, live_since=live_since, requires_results=requires_results)
+    own_calls = calls.check_version(revision, period)
+    checks = [own_calls] if own_calls else []
+    works = own_calls.state == "passed" if own_calls else bool(live_since and health.has_evidence)
+    if live_since:
+        checks += health.checks
+    proof = Proof.WORKS if works else Proof.NOT_PROVEN
+    if not is_possible(checks):
+        proof = Proof.FAILS
+    trouble = []
+    if live_since:
+        checks += health.doubts
+    else:
+        trouble = [check for check in (*health.checks, *health.doubts) if check.state == "failed"]
+        trouble += calls.check_last_failures()
+        text = f"{revision.version} is not live in {environment.name}."
+        checks += [Check(check.name, "not_checked", text, applies=False) for check in health.checks]
+    return Place(proof, checks, trouble, is_measured=own_calls is not None)
+
+
+def _check_unproven(revision: Revision, *, is_required: bool) -> Check:
+    text = f"Nothing shows yet that {revision.version} works."
+    if is_required:
+        return Check("observed_calls", "failed", text, "Make calls with it in the previous environment.")
+    return Check("observed_calls", "not_checked", text)
 
 
 def _merge_checks(checks: list[Check]) -> Check:
+    """Keep what says most: failures, or else passes, or else what is set up."""
     failures = [check for check in checks if check.state == "failed"]
     passes = [check for check in checks if check.state == "passed"]
-    deciding_check = (failures or passes or checks)[0]
-    texts = dict.fromkeys(check.text for check in failures or checks)
-    return replace(deciding_check, text=" ".join(texts))
+    deciding = failures or passes or [check for check in checks if check.applies] or checks
+    return replace(deciding[0], text=" ".join(dict.fromkeys(check.text for check in deciding)))
 
 
 def _check_promotion(plan: Plan, revision: Revision) -> list[Check]:
@@ -144,7 +172,7 @@ def _check_instances(integration: Integration, revision: Revision, source: Envir
         text = f"{others:,} of {uptake.total:,} instances in {source.name} do not use {revision.version}."
         return Check("instances", "failed", text, "See which ones, and why, under Live settings.")
     if not uptake.counts.get("on"):
-        return Check("instances", "not_checked", f"No instance in {source.name} reports its settings.")
+        return Check("instances", "not_checked", f"No instance in {source.name} reports its settings.", applies=False)
     text = f"All instances that report in {source.name} use {revision.version}."
     return Check("instances", "passed", text)
 
@@ -170,7 +198,10 @@ def _check_tests(integration: Integration, revision: Revision, *, requires_resul
             return Check("tests", "failed", doubt, "Try again once the broker can be read.")
         return Check("tests", "not_checked", f"Not known. {doubt}")
     if not outcomes:
-        return Check("tests", "not_checked", f"No test results were reported for {revision.version}.")
+        has_tests = bool(missing_titles)
+        return Check(
+            "tests", "not_checked", f"No test results were reported for {revision.version}.", applies=has_tests
+        )
     if doubt := next((entry.doubt for entry in results.values() if entry.doubt), ""):
         if requires_results:
             return Check("tests", "failed", f"{doubt}.", "Run those tests again, or dismiss it under Test results.")
@@ -191,11 +222,16 @@ def _check_override(plan: Plan) -> Check:
     return Check("override", "passed", f"This version makes the override in {name} permanent.")
 
 
-def _check_rollbacks(plan: Plan) -> Check:
-    if plan.undone_rollbacks:
-        text = " ".join(f"{undone}." for undone in plan.undone_rollbacks)
+def _check_rollbacks(plan: Plan, proof: Proof) -> Check:
+    """Of the values that were rolled back together, some may be innocent. Only working calls can show that."""
+    text = " ".join(f"{undone}." for undone in plan.undone_rollbacks)
+    if not text:
+        return Check("rollbacks", "passed", "This undoes no rollback.")
+    if not all(undone.is_partial for undone in plan.undone_rollbacks):
         return Check("rollbacks", "failed", text, "Release a version without the rolled-back values.")
-    return Check("rollbacks", "passed", "This undoes no rollback.")
+    if proof != Proof.WORKS:
+        return Check("rollbacks", "failed", f"{text} This keeps some of its values.", "First show that it works.")
+    return Check("rollbacks", "passed", f"{text} This changes some of its values, and works. Confirm its release.")
 
 
 def _check_contracts(plan: Plan) -> Check:

@@ -151,7 +151,7 @@ def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet,
     for url in ("/", "/integrations/", f"/integrations/{SLUG}/"):
         assert not re.search("Breaker open|[Oo]pen in [0-9]|Service fail", text(fleet.browser.get(url)))
     checks = release_checks.check_release(approved, approved.in_force, catalog.environments["production"])
-    assert [check.name for check in checks if check.state == "failed"] == ["circuit_breakers", "observed_errors"]
+    assert [check.name for check in checks if check.state == "failed"] == ["observed_errors", "circuit_breakers"]
 
 
 @pytest.mark.parametrize(("seconds", "reason"), [("2", "already wait that long"), ("soon", "number"), ("9999", "3600")])

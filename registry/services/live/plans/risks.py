@@ -18,6 +18,8 @@ class UndoneRollback:
     rollback: Rollback
     repeated: list[SettingChange]
     """The values of the withdrawn version that come back."""
+    is_partial: bool
+    """Whether it had other values too, which don't."""
 
     def __str__(self) -> str:
         return f"{self.rollback.withdrawn.version} was rolled back in {self.environment.name}"
@@ -42,12 +44,13 @@ def list_undone_rollbacks(
         for rollback in current.rollbacks:
             if after and rollback.at <= after:
                 continue
-            repeated = []
+            repeated, is_partial = [], False
             if current.revision and rollback in standing:
-                records = (current.revision.record, rollback.withdrawn.record, revision.record)
-                repeated = find_repeated(*records, current.environment.slug)
+                served, withdrawn, slug = current.revision.record, rollback.withdrawn.record, current.environment.slug
+                repeated = find_repeated(served, withdrawn, revision.record, slug)
+                is_partial = bool(repeated) and len(repeated) < len(find_repeated(served, withdrawn, withdrawn, slug))
             if repeated or rollback.withdrawn == revision:
-                undone.append(UndoneRollback(current.environment, rollback, repeated))
+                undone.append(UndoneRollback(current.environment, rollback, repeated, is_partial))
     return undone
 
 

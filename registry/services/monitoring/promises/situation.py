@@ -58,11 +58,11 @@ _FACTS = f"""
         AS asked (integration, environments, overdue_at, heard_since)"""  # noqa: S608
 
 
-def select_situation(environment: str = "", *, since: datetime | None = None) -> dict[str, Sql]:
+def select_situation(environment: str = "") -> dict[str, Sql]:
     """Return annotations of integrations, for the environment with this slug or else for all of production."""
     times = (timezone.now() - OVERDUE_AFTER, timezone.now() - REPEATED_WITHIN)
     facts = Sql(_FACTS, "pk", select_environment_ids(environment), *times, output_field=JSONField())
-    return {"health": select_health(environment, since=since), "facts": facts}
+    return {"health": select_health(environment), "facts": facts}
 
 
 class Situation:
@@ -144,10 +144,10 @@ class Situation:
         self.conditions.append(firing)
 
 
-def load_row(integration: Integration, environment: Environment, *, since: datetime | None = None) -> Any:
-    """Return the row for a `Situation`. With `since`, leave out the calls that ended before that time."""
+def load_row(integration: Integration, environment: Environment) -> Any:
+    """Return the row for a `Situation`."""
     rows: Any = Integration.objects.filter(pk=integration.pk)
-    return rows.annotate(**select_situation(environment.slug, since=since)).values_list(*FIELDS, named=True).get()
+    return rows.annotate(**select_situation(environment.slug)).values_list(*FIELDS, named=True).get()
 
 
 def _parse_alert(columns: dict[str, Any]) -> Alert:

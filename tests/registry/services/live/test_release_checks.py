@@ -71,6 +71,7 @@ def test_open_breakers_overrides_and_new_failures_forbid_a_release(
     overrides.begin(approved, place, patch=PATCH, reason="The bank is down", by=oncall)
     assert check_release(approved, "production") == {
         "approval": "passed",
+        "observed_errors": "not_checked",
         "circuit_breakers": "failed",
         "alerts": "not_checked",
         "synthetic_checks": "not_checked",

@@ -1,4 +1,4 @@
-"""What shows that a version works, besides the calls that SDKs count."""
+"""What shows that a version works or fails."""
 
 from dataclasses import asdict
 from datetime import timedelta
@@ -7,14 +7,18 @@ import pytest
 from django.utils import timezone
 from model_bakery import baker
 
-from registry.models import Environment, Integration, LivePeriod, TrafficMinute
+from registry.models import Environment, Integration, LivePeriod, VersionMinute
 from registry.models.monitoring.health import ObservedReading
 from registry.models.monitoring.messages import MessageHour
 from registry.services.gates import release_checks
+from registry.services.live import overrides, releases
+from registry.services.live.instances import Counters
+from registry.services.monitoring import call_results
 from registry.telemetry.current import Doubt, Reading
 from tests import letters
-from tests.registry.services.live.live_steps import get_states
+from tests.registry.services.live.live_steps import PATCH, get_states
 from tests.registry.services.monitoring.pipeline import Pipeline, fix_typo, hold_production
+from tests.reporting import send_report
 
 
 @pytest.fixture
@@ -25,10 +29,10 @@ def period(approved, ann, sign):
     return LivePeriod.objects.now("staging").get()
 
 
-def check_promotion(period):
+def check_promotion(period, **options):
     production = Environment.objects.get(slug="production")
     return release_checks.check_plan(
-        release_checks.plan_publishing(Integration.objects.get(), period.revision, production)
+        release_checks.plan_publishing(Integration.objects.get(), period.revision, production), **options
     )
 
 
@@ -50,23 +54,47 @@ def test_processed_messages_speak_for_a_version_if_its_dead_letters_are_read(
     assert get_states(check_promotion(period).checks)["dead_letters"] == state
 
 
+def observe(period, ends_after_s, **counts):
+    ends_s = period.started_at.timestamp() + ends_after_s
+    reading = Reading(ends_s - 300, ends_s, calls=100, source="Prometheus", **counts)
+    place = {"integration": period.integration, "environment": period.environment, "contract": "payments-api"}
+    ObservedReading.objects.update_or_create(**place, defaults={"read_at": timezone.now(), "reading": asdict(reading)})
+
+
+def report(period, after_s, calls, failures=0, *, name="a", release=None, **counts):
+    """Report totals of a process in staging, so many seconds after the release."""
+    release = release or releases.get_in_force(period.integration, period.environment).number
+    counters = {"payments-api": Counters(calls, failures, **counts)}
+    at = period.started_at + timedelta(seconds=after_s)
+    send_report(name, at=at, environment="staging", release=release, counters=counters)
+
+
 @pytest.mark.parametrize(
-    ("seconds_after_release", "doubt", "state"), [(1, "", "failed"), (-1, "", None), (-1, Doubt.LOST, "failed")]
+    ("ends_after_s", "failed", "proof"),
+    [(1, 80, "fails"), (299, 0, "not_proven"), (301, 0, "works"), (301, 80, "fails")],
 )
-def test_telemetry_that_ended_before_the_release_is_left_out(period, approved, seconds_after_release, doubt, state):
-    ends_s = period.started_at.timestamp() + seconds_after_release
-    reading = Reading(ends_s - 300, ends_s, calls=100, failed=80, doubt=doubt, source="Prometheus")
-    place = {"integration": approved, "environment": period.environment, "contract": "payments-api"}
-    ObservedReading.objects.create(**place, read_at=timezone.now(), reading=asdict(reading))
+def test_telemetry_proves_a_version_once_all_its_calls_are_that_versions(period, ends_after_s, failed, proof):
+    observe(period, ends_after_s, failed=failed)
+    assert check_promotion(period).proof == proof
+    call_results.remember()
+    ObservedReading.objects.all().delete()
+    assert check_promotion(period).proof == proof
 
-    assert get_states(check_promotion(period).checks).get("observed_errors") == state
+
+def test_telemetry_that_could_hide_an_outage_stops_a_version_that_worked(period):
+    observe(period, 301)
+    call_results.remember()
+    observe(period, 400, doubt=Doubt.LABELS)
+    verdict = check_promotion(period)
+    assert (verdict.proof, get_states(verdict.checks)["observed_errors"]) == ("works", "failed")
 
 
-@pytest.mark.parametrize(("counter", "words"), [("refused", "were refused"), ("not_found", "got 404")])
-def test_calls_that_are_all_refused_or_not_found_stop_the_promotion(period, approved, counter, words):
-    place = {"integration": approved, "environment": period.environment, "contract": "payments-api"}
-    minute = timezone.now().replace(second=0, microsecond=0)
-    TrafficMinute.objects.create(**place, minute=minute, calls=80, **{counter: 80})
+@pytest.mark.parametrize(
+    ("counts", "words"),
+    [({"refused": 80}, "were refused"), ({"not_found": 80}, "got 404"), ({"succeeded": 0}, "didn't succeed")],
+)
+def test_calls_without_a_success_stop_the_promotion(period, counts, words):
+    report(period, 1, 80, **counts)
 
     [failure] = [check for check in check_promotion(period).checks if check.state == "failed"]
 
@@ -74,18 +102,77 @@ def test_calls_that_are_all_refused_or_not_found_stop_the_promotion(period, appr
 
 
 @pytest.mark.parametrize(
-    ("failures_by_minute", "state"),
-    [({0: 15}, "failed"), ({0: 15, 2: 0}, None), ({2: 0, 9: 15}, "failed"), ({-3: 15}, None)],
-    ids=["failed", "repaired", "broke later", "the version before"],
+    ("totals_by_minute", "proof"),
+    [
+        ({0: (2, 2)}, "fails"),
+        ({0: (15, 15), 2: (30, 15)}, "works"),
+        ({0: (100, 20), 2: (102, 20)}, "fails"),
+        ({2: (15, 0), 9: (30, 15)}, "fails"),
+    ],
+    ids=["two calls failed", "repaired", "two successes by chance", "broke later"],
 )
-def test_the_last_calls_still_count_after_a_silence(period, approved, monkeypatch, failures_by_minute, state):
-    place = {"integration": approved, "environment": period.environment, "contract": "payments-api"}
-    released = period.started_at.replace(second=0, microsecond=0)
-    for offset, failures in failures_by_minute.items():
-        TrafficMinute.objects.create(**place, minute=released + timedelta(minutes=offset), calls=15, failures=failures)
-    monkeypatch.setattr(timezone, "now", lambda: released + timedelta(minutes=30))
+def test_the_last_calls_still_count_after_a_silence(period, monkeypatch, totals_by_minute, proof):
+    for minute, totals in totals_by_minute.items():
+        report(period, 60 * minute, *totals)
+    monkeypatch.setattr(timezone, "now", lambda: period.started_at + timedelta(days=30))
+    assert check_promotion(period).proof == proof
+    call_results.remember()
+    assert not VersionMinute.objects.exists()
+    assert check_promotion(period).proof == proof
 
-    assert get_states(check_promotion(period).checks).get("observed_errors") == state
+
+def test_calls_around_a_release_belong_to_the_version_before(period):
+    earlier = releases.get_in_force(period.integration, period.environment).number - 1
+    report(period, -10, 10, 10, release=earlier)
+    report(period, 1, 30, 26)
+    assert check_promotion(period).proof == "fails"
+    report(period, 2, 33, 26)
+    assert check_promotion(period).proof == "works"
+
+
+def test_an_instance_that_is_behind_proves_nothing(period):
+    report(period, 5, 100, release=releases.get_in_force(period.integration, period.environment).number - 1)
+    assert check_promotion(period).proof == "not_proven"
+
+
+def test_calls_that_only_work_with_an_override_prove_nothing(period, oncall):
+    report(period, 0, 20, 20)
+    overrides.begin(period.integration, period.environment, patch=PATCH, minutes=30, reason="Slow", by=oncall)
+    report(period, 5, 100, name="b")
+    assert check_promotion(period).proof == "fails"
+
+
+@pytest.mark.parametrize(("calls", "stops"), [(None, []), (0, ["observed_calls"]), (5, [])])
+def test_required_results_include_calls_if_they_are_measured(period, calls, stops):
+    if calls is not None:
+        report(
+            period, -60, 10, name="b", release=releases.get_in_force(period.integration, period.environment).number - 1
+        )
+        report(period, 1, calls)
+    checks = check_promotion(period, requires_results=True).checks
+    assert [check.name for check in checks if check.state == "failed" and check.name.startswith("observed")] == stops
+
+
+@pytest.mark.parametrize(
+    ("repaired_total_ms", "calls", "state"), [(9_000, 5, "failed"), (8_000, 0, "failed"), (8_000, 5, "passed")]
+)
+def test_a_repair_may_keep_some_rolled_back_values_if_it_works(period, ann, zoe, sign, repaired_total_ms, calls, state):
+    def approve(total_ms):
+        def change(document):
+            fix_typo(document)
+            document["contracts"][0]["policy"]["timeouts"] |= {"connect_ms": 600, "total_ms": total_ms}
+
+        Pipeline(ann, sign, ann).approve(change)
+
+    integration, production = period.integration, Environment.objects.get(slug="production")
+    approve(9_000)
+    releases.promote(integration, production, by=zoe)
+    releases.roll_back(integration.releases.get(environment=production, number=1), by=zoe, reason="Too slow")
+    approve(repaired_total_ms)
+    repair = LivePeriod.objects.now("staging").get()
+    report(repair, 1, calls)
+
+    assert get_states(check_promotion(repair).checks)["rollbacks"] == state
 
 
 @pytest.mark.parametrize(("seconds_after_release", "state"), [(1, "failed"), (-1, "not_checked")])

@@ -381,4 +381,4 @@ def test_one_failure_in_few_calls_neither_passes_nor_fails_a_release(approved, p
 def test_telemetry_without_calls_does_not_pass_a_release(approved, production):
     observe(Calls(per_minute=0))
     check = check_errors(approved, production)
-    assert (check.state, check.text) == ("not_checked", "No calls in Production were counted lately.")
+    assert (check.state, check.text) == ("not_checked", "No calls of payments-api in Production show that 1.0 works.")

@@ -76,6 +76,7 @@ def observe(server_url, approved, catalog, monkeypatch):
     monkeypatch.setattr(timezone, "now", lambda: NOW)
 
     def read_case(case):
+        telemetry.backdate_releases()
         telemetry.connect(server_url, label_filter=f'case="{case}"')
         for minutes in (4, 2, 0):
             telemetry.run_worker(NOW - timedelta(minutes=minutes, seconds=-1))
