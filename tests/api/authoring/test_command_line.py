@@ -76,7 +76,8 @@ def test_the_ci_examples_submit_a_change_once(run):
 @pytest.mark.slow
 def test_lint_reports_lines_in_every_format_and_house_rules_block_review(run):
     shutil.copy(EXAMPLES / "house-rules.yaml", ".")
-    run("lint integrations")
+    assert ": suggestion: " not in run("lint integrations")
+    assert ": suggestion: " in run("lint integrations --suggestions")
     line = edit("max_retries: 2", "max_retries: 4")
     assert f"{FILE}:{line}: error:" in run("lint integrations", 1)
     assert f"::error file={FILE},line={line},title=house/few-retries::" in run("lint integrations --format github", 1)

@@ -12,12 +12,11 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from . import config_map, records, scenario_results
+from . import config_map, records, release_commands, scenario_results
 from .alert_sync import command as alert_sync
 from .version import SDK, VERSION
 lazy from . import mock
 lazy from .pull import Pull
-lazy from .release_checks import CanRelease, CanRetire, Question
 lazy from .remote import Away, NotFound, Remote, Unauthorized, connecting, integration_path
 lazy from .tokens import Token
 
@@ -31,13 +30,6 @@ HTTPS_PROXY, HTTP_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR are obeyed.
 
 exit codes: 0 all files are written; 1 at least one is not, and the reason is on stderr; 2 the command is wrong
 """
-CAN_RELEASE = """\
-Check whether a version can be released in an environment: its approval, its tests, how it works where it is live, and
-what the release would undo. Nothing is released. For a CI step before a deployment.
-"""
-CAN_RETIRE = """\
-Check whether an integration can be retired: open reviews, instances that still use it, and open dead letters.
-"""
 MOCK = """\
 Start a provider on this machine that behaves as the design record says: with normal responses, or as in one of its
 scenarios, such as "Provider returns 500". Send requests to the printed URL instead of the real provider.
@@ -45,12 +37,6 @@ scenarios, such as "Provider returns 500". Send requests to the printed URL inst
 MCP = """\
 Serve the Model Context Protocol on standard input and output, so that a coding agent can search, read and check design
 records, and save drafts. The token is a personal one, from REGISTRY_TOKEN or --token-file. Needs the extra [mcp].
-"""
-CHECKS = """\
-The token is a personal one. It is read from the environment variable REGISTRY_TOKEN, or from the file that --token-file
-names.
-
-exit codes: 0 yes; 1 no, or there was no answer; 2 the command is wrong
 """
 
 
@@ -79,29 +65,12 @@ def parser() -> argparse.ArgumentParser:
     pull.add_argument(
         "--public-key", action="append", metavar="ID=HEX", help="believe this key alone; may be given several times"
     )
-    for name, summary, text in (
-        ("can-release", "check whether a version can be released", CAN_RELEASE),
-        ("can-retire", "check whether an integration can be retired", CAN_RETIRE),
-    ):
-        check = commands.add_parser(
-            name, help=summary, description=text, epilog=CHECKS, formatter_class=argparse.RawDescriptionHelpFormatter
-        )
-        check.add_argument("integration", metavar="INTEGRATION")
-        _add_registry(check)
-        if name == "can-release":
-            check.add_argument("--to", required=True, metavar="ENVIRONMENT", help="the environment")
-            check.add_argument("--version", default="", metavar="VERSION", help="such as 1.2; else the newest version")
-            check.add_argument("--strict", action="store_true", help="has no effect: the checks are always strict")
-            check.add_argument(
-                "--require-results",
-                action="store_true",
-                help="also fail if a scenario, a pact or a started synthetic check has no current result",
-            )
+    release_commands.add_commands(commands, _add_registry)
     mock_command = commands.add_parser(
         "mock",
         help="start a provider that plays the scenarios of the design record",
         description=MOCK,
-        epilog=CHECKS,
+        epilog=release_commands.EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     mock_command.add_argument("integration", nargs="?", metavar="INTEGRATION", help="unless --record names a file")
@@ -163,10 +132,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     with closing(remote):
         if records.handles(args):
             return records.run(remote, args)
-        if args.command == "can-release":
-            return run_check(remote, CanRelease(args.integration, args.to, args.version, args.require_results))
-        if args.command == "can-retire":
-            return run_check(remote, CanRetire(args.integration))
+        if args.command in release_commands.HELP:
+            return release_commands.run(remote, args)
         if args.command == "sync-alerts":
             return alert_sync.run(remote.origin, remote.token.value, args)
         if args.command == "mcp":
@@ -213,24 +180,6 @@ def run_pull(pull: Pull, integrations: list[str]) -> int:
         else:
             print(f"{outcome.path}: release {outcome.release} of {outcome.environment}")
     return 1 if failed else 0
-
-
-def run_check(remote: Remote, question: Question) -> int:
-    """Print each check with its result, and return the exit code."""
-    try:
-        answer = question.query(remote)
-    except Unauthorized:
-        print("no answer: the registry refuses this token. Use a personal token.", file=sys.stderr)
-        return 1
-    except (Away, NotFound) as error:
-        print(f"no answer: {error}", file=sys.stderr)
-        return 1
-    for check in answer.checks:
-        print(f"{check.state:12} {check.text} {check.fix}".rstrip())
-    for warning in answer.warnings:
-        print(f"warning: {warning}", file=sys.stderr)
-    print("yes" if answer.is_possible else "no")
-    return 0 if answer.is_possible else 1
 
 
 def run_mock(args: argparse.Namespace, read: Callable[[], dict[str, Any]]) -> int:

@@ -1,7 +1,7 @@
 """Asks the registry whether a version can be released, or an integration retired."""
 
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any
 from urllib.parse import urlencode
 
 from .remote import Away, Remote, integration_path
@@ -14,6 +14,7 @@ class Check:
     state: str
     text: str
     fix: str
+    applies: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,12 +24,13 @@ class Answer:
     is_possible: bool
     checks: list[Check]
     warnings: tuple[str, ...] = ()
+    version: str = ""
+    proof: str = ""
+    """For a release: works, fails or not_proven."""
 
-
-class Question(Protocol):
-    """A question that the registry answers with checks."""
-
-    def query(self, remote: Remote) -> Answer: ...
+    @property
+    def is_proven(self) -> bool:
+        return self.is_possible and self.proof == "works"
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,8 +66,10 @@ class CanRetire:
 def _parse_answer(document: dict[str, Any], name: str) -> Answer:
     try:
         checks = [
-            Check(str(check["state"]).replace("_", " "), check["text"], check["fix"]) for check in document["checks"]
+            Check(str(check["state"]).replace("_", " "), check["text"], check["fix"], check["applies"])
+            for check in document["checks"]
         ]
-        return Answer(document[name] is True, checks, tuple(document.get("warnings", ())))
+        warnings = tuple(document["warnings"])
+        return Answer(document[name] is True, checks, warnings, document.get("version", ""), document.get("proof", ""))
     except (KeyError, TypeError) as error:
         raise Away(f"the response cannot be read: {error!r} is missing") from None

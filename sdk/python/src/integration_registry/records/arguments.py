@@ -84,6 +84,7 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
     lint.add_argument("--format", choices=FORMATS, default="text", help="default: text")
     lint.add_argument("--output", type=Path, metavar="FILE", help="write the report here, and print it as text")
     lint.add_argument("--fail-on", choices=("error", "warning", "never"), default="error", help="default: error")
+    lint.add_argument("--suggestions", action="store_true", help="list suggestions, instead of counting them")
     diff.add_argument("--format", choices=("text", "json"), default="text", help="default: text")
     diff.add_argument("--fail-on", choices=("change", "breaking", "never"), default="never", help="default: never")
     push.add_argument("--submit", action="store_true", help="also submit for review")

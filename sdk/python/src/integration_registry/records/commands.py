@@ -39,7 +39,7 @@ def lint(api: Api, args: Namespace) -> int:
     request = _read_files(args)
     steps, changes = _request_plan(api, request)
     steps += configuration.to_steps(changes, sorted(request.get("configuration", ())))
-    report = reports.Report(steps, args.fail_on, api.origin)
+    report = reports.Report(steps, args.fail_on, api.origin, args.suggestions)
     text = reports.FORMATS[args.format](report)
     if args.output:
         args.output.parent.mkdir(parents=True, exist_ok=True)

@@ -23,6 +23,7 @@ class Report:
     steps: list[Step]
     fail_on: str
     origin: str
+    shows_suggestions: bool = False
 
     def findings(self) -> Iterator[tuple[str, Finding]]:
         """Yield each finding with its file, apart from justified warnings."""
@@ -32,6 +33,10 @@ class Report:
             for finding in step["findings"]
             if not finding["justification"]
         )
+
+    def list_shown(self) -> list[tuple[str, Finding]]:
+        """Return the findings for a pipeline's log."""
+        return [pair for pair in self.findings() if self.shows_suggestions or pair[1]["severity"] != "hint"]
 
     def fails(self, finding: Finding) -> bool:
         return finding["severity"] in FAILING[self.fail_on] and not finding["justification"]
@@ -56,7 +61,9 @@ def as_text(report: Report) -> str:
         f"Files: {len(report.steps)}, errors: {counts['error']},"
         f" warnings: {counts['warning']}, suggestions: {counts['hint']}"
     )
-    return "\n".join([*(line_of(*pair) for pair in report.findings()), total])
+    if counts["hint"] and not report.shows_suggestions:
+        total += " (--suggestions lists them)"
+    return "\n".join([*(line_of(*pair) for pair in report.list_shown()), total])
 
 
 def as_json(report: Report) -> str:
@@ -68,7 +75,7 @@ def as_json(report: Report) -> str:
 def as_github(report: Report) -> str:
     """Workflow commands, which GitHub shows beside the lines of a pull request."""
     lines = []
-    for path, finding in report.findings():
+    for path, finding in report.list_shown():
         file = re.sub("[%,:\r\n]", lambda match: quote(match[0]), path)
         level, message = finding["severity"].replace("hint", "notice"), _format_message(finding).replace("%", "%25")
         lines.append(f"::{level} file={file},line={finding['line']},title={finding['code']}::{message}")
