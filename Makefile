@@ -1,15 +1,17 @@
 # All targets except `start` and `lock` also work without make: python3 manage.py up, test, checks, demo-clients.
 PY ?= python3
 ARGS ?=
+SINCE ?= HEAD
 
 .DEFAULT_GOAL := help
-.PHONY: help run start demo-clients test check format lock assets pictures
+.PHONY: help run start demo-clients test groups check format lock assets pictures
 
 help: ## Say what there is
 	@echo "make run     everything, with a demo: http://127.0.0.1:8000/   (PORT=... for another port)"
 	@echo "make start   an empty registry of your own, in var/own; prints the link to its first account"
 	@echo "make demo-clients   more consumers beside it, also in Java and Node.js"
 	@echo "make test    the quick tests, which need only PostgreSQL and Valkey    (ARGS=--all for every test)"
+	@echo "make groups  the groups of .ci/long that your changes need             (SINCE=COMMIT, or else HEAD)"
 	@echo "make check   lint, types, layers, templates, JavaScript, CSS, migrations, API description, test lanes"
 	@echo "make format  write Python, templates, JavaScript and CSS the way the checks want them"
 	@echo "make lock    requirements/*.in to hash-locked requirements/*.txt (needs uv)"
@@ -27,6 +29,10 @@ demo-clients:
 
 test:
 	@$(PY) manage.py test $(ARGS)
+
+groups:
+	@$(PY) manage.py install
+	@.venv/bin/python -m tests.support.changes $(SINCE)
 
 check:
 	@$(PY) manage.py checks
