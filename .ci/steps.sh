@@ -87,7 +87,7 @@ install_from_conda_forge() {
 
 install_gate_programs() {
     install_from_debian chromium-headless-shell pdftotext nginx tinyproxy prometheus victoria-metrics amtool curl jq
-    install_from_debian systemd-analyze
+    install_from_debian systemd-analyze git
     install_brokers
     install_node_tools
 }

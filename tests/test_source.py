@@ -85,6 +85,7 @@ def test_a_decision_by_a_sentence_is_recognized(source):
     assert find_decisions(ast.parse(source), {"WAITING"}, has_labels=True)
 
 
+@pytest.mark.long("authoring")
 def test_no_sentence_decides_a_state_in_python():
     trees = dict(iter_modules("registry", "console", "api"))
     names_by_module = {
@@ -130,6 +131,7 @@ def find_idle_assertions(tree):
     return idle
 
 
+@pytest.mark.long("authoring")
 def test_no_assertion_is_always_true():
     assert len(find_idle_assertions(ast.parse("assert count >= 0; assert a or 'b'; assert (a for a in b)"))) == 3
     for path, tree in iter_modules("tests", "sdk/python/tests"):
@@ -172,6 +174,7 @@ def test_the_python_sdk_has_no_import_circle():
     assert order.index("integration_registry.integration") < order.index("integration_registry.registry")
 
 
+@pytest.mark.slow
 def test_only_monitoring_names_the_tables_of_calls():
     models = "ProcessTotal|Traffic(Minute|Day|Total|Snapshot)|Observed(Pair|Day|Reading)|Measurement|HealthPoint"
     models += "|VersionMinute"
@@ -189,6 +192,7 @@ def test_only_monitoring_names_the_tables_of_calls():
     assert outsiders == {f"registry/{name}.py" for name in lists_of_all_tables | writers}
 
 
+@pytest.mark.long("authoring")
 def test_no_test_file_is_imported():
     imported = []
     for folder in ("tests", "bench", "sdk/python/tests"):

@@ -54,6 +54,7 @@ def test_every_table_has_a_rule():
     ] == []
 
 
+@pytest.mark.slow
 def test_an_external_user_without_a_team_sees_only_the_platform_team_and_environments(approved, erik):
     erik.memberships.all().delete()
     with request_of(erik):
@@ -153,6 +154,7 @@ def test_external_architect_removing_own_team_saves_edit_and_loses_access(erik, 
     assert block.client.get(DESIGN).status_code == 404
 
 
+@pytest.mark.slow
 def test_a_script_of_an_external_architect_reaches_no_foreign_block(erik, foreign):
     client, url = sign_in(erik), "/integrations/payroll/design/"
     for action in ("comment", "names", "history"):
@@ -173,6 +175,7 @@ def test_a_script_of_an_external_architect_reaches_no_foreign_block(erik, foreig
         assert client.post(f"{url}{action}/", headers=SCRIPT).status_code == 404
 
 
+@pytest.mark.slow
 def test_an_external_architect_cannot_copy_a_foreign_record(erik, foreign):
     client, copy = sign_in(erik), {"name": "Copy", "start": "copy"}
     assert client.post("/integrations/new/", copy | {"copy": "payroll"}).status_code != 302

@@ -48,6 +48,7 @@ def sam(ada, settings):
     return person
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "removals", ["lost-device", "invite", "invite invite", "deactivate lost-device", "invite deactivate reactivate"]
 )
@@ -61,6 +62,7 @@ def test_the_provider_lets_nobody_in_after_a_removal(sam, ada, removals):
     assert try_provider(sub="3", preferred_username="nina", email="nina@example.com")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("subject", ["1", "another"])
 @pytest.mark.parametrize("removal", ["lost-device", "invite"])
 def test_the_group_is_still_required_during_and_after_the_invitation(sam, ada, removal, subject):

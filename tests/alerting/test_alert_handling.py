@@ -50,6 +50,7 @@ def poll(server, *reports, uptime=timedelta(days=1)):
     )
 
 
+@pytest.mark.long("monitoring")
 def test_an_unconfirmed_alert_can_be_closed_until_it_is_heard_again(approved, oncall, ann):
     report = build_report()
     alerts.receive([report], by=oncall)
@@ -71,6 +72,7 @@ def test_an_alert_that_alertmanager_confirms_is_not_closed(server, oncall):
         alerts.close(Alert.objects.get(), by=oncall)
 
 
+@pytest.mark.slow
 def test_a_restart_of_alertmanager_ends_no_alert(server):
     poll(server, build_report())
     poll(server, uptime=timedelta())
@@ -79,7 +81,7 @@ def test_a_restart_of_alertmanager_ends_no_alert(server):
     assert not Alert.objects.firing()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_only_a_reported_real_alert_stops_or_rolls_back_a_release(server, production, ann, oncall, sign):
     document = Design().build_document()
     document["monitoring"]["roll_back_on_alert"] = True
@@ -97,6 +99,7 @@ def test_only_a_reported_real_alert_stops_or_rolls_back_a_release(server, produc
     assert Alert.objects.filter(fingerprint="f1").count() == 1
 
 
+@pytest.mark.slow
 def test_a_test_alert_needs_the_right_and_the_receivers_that_were_shown(approved, oncall, ann):
     with pytest.raises(NotAllowed, match="Only people on call"):
         alert_tests.send(approved, BREAKER, seen_receivers=CHECKOUT, by=ann)
@@ -123,6 +126,7 @@ def test_a_test_that_a_route_would_drop_is_refused(server, approved):
         alert_tests.plan(approved, BREAKER)
 
 
+@pytest.mark.slow
 def test_a_connection_has_the_limits_of_telemetry(server, production, ada, oncall, settings):
     with pytest.raises(NotAllowed):
         connections.connect(production, Access(server.url), by=oncall)
@@ -140,6 +144,7 @@ def test_a_connection_has_the_limits_of_telemetry(server, production, ada, oncal
     assert not Alertmanager.objects.exists()
 
 
+@pytest.mark.long("monitoring")
 def test_one_form_connects_both_servers_or_neither(approved, ada):
     browser, urls = browsing.sign_in(ada), {"prometheus": "http://localhost:9090", "alertmanager": "no url"}
     assert browser.post("/alerts/set-up/", urls).status_code == 400
@@ -149,6 +154,7 @@ def test_one_form_connects_both_servers_or_neither(approved, ada):
     assert "echo reg_" in browsing.text(browser.post("/alerts/set-up/token/"))
 
 
+@pytest.mark.long("monitoring")
 def test_a_merger_keeps_the_firing_alert_and_asks_to_check_the_routes(approved, ada, oncall):
     alerts.receive([build_report()], by=oncall)
     browser = browsing.sign_in(oncall)

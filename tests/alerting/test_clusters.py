@@ -22,7 +22,7 @@ from server.launching.processes import stop
 from tests.alerting.servers import wait_for
 from tests.programs import find_program
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("monitoring")]
 
 RECEIVER = "webhook: ours"
 

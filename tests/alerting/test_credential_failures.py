@@ -68,6 +68,7 @@ def is_level_missed(browser):
     return bool(select(browser.get(f"/integrations/{SLUG}/"), "#promise-list [data-state=attention] [href$=health]"))
 
 
+@pytest.mark.long("monitoring")
 def test_the_outage_names_the_credentials_and_not_the_provider(report, oncall):
     report(calls=100, failures=100, credential_failures=100)
     browser = sign_in(oncall)
@@ -94,6 +95,7 @@ def test_only_the_callers_team_hears_of_it_and_of_its_end(report, cora, paul):
     assert not list_notices(paul)
 
 
+@pytest.mark.long("monitoring")
 def test_a_provider_that_returns_without_its_route_has_not_recovered(report, cora):
     report(calls=100, failures=100, not_found=0)
     for _ in range(18):

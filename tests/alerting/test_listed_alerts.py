@@ -57,6 +57,7 @@ def check_routing(folder, callers, **other_labels):
             assert sorted(receivers) == [f"slack: {route.target}" for route in routes if key in route.alerts], labels
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 @pytest.mark.parametrize("seed", range(4))
 def test_each_alert_arrives_once_where_it_is_ticked(tmp_path, seed):
@@ -77,6 +78,7 @@ def test_each_alert_arrives_once_where_it_is_ticked(tmp_path, seed):
     check_routing(tmp_path, callers)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_callers_without_the_slower_budget_still_share_an_outage(tmp_path):
     callers = [build_caller(slug, {"a": [ERRORS, FAST]}) for slug in ("one", "two")]

@@ -20,6 +20,7 @@ def list_problems():
     return set(conditions.values_list("environment__slug", "detail"))
 
 
+@pytest.mark.long("monitoring")
 def test_an_alert_without_a_route_is_a_problem_until_it_has_one(approved, ann, sign):
     document = Design().build_document()
     document["monitoring"]["alert_routes"][1] = LAG_ROUTE

@@ -75,6 +75,7 @@ def find_gaps(environment):
     return {promise.kind: promise.state for promise in reversed(promises) if promise.state != "holds"}
 
 
+@pytest.mark.long("monitoring")
 def test_a_topic_that_was_not_found_as_a_queue_is_not_blamed_on_its_broker(signed, production, ann):
     [topic] = signed.record.topics
     broker = letters.create_broker(production, slug="streams", kind="rabbitmq")
@@ -91,6 +92,7 @@ def test_a_topic_that_was_not_found_as_a_queue_is_not_blamed_on_its_broker(signe
     assert "can't be read" not in page
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.faults
 def test_each_broken_part_changes_exactly_its_promises(
     monitoring, signed, provider, production, catalog, ada, oncall, mallory, settings, monkeypatch
@@ -192,7 +194,7 @@ def test_each_broken_part_changes_exactly_its_promises(
     assert pass_time(31 * 24 * 60, has_instance=False, has_worker=False) == dict.fromkeys(KINDS, "not_known")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada, settings):
     storing.refresh()
     _, secret = tokens.issue_personal(name="CI", person=ann, by=ann)
@@ -241,6 +243,7 @@ def test_external_people_get_no_rows_from_servers(approved, production):
     }
 
 
+@pytest.mark.long("monitoring")
 def test_a_failed_check_breaks_its_promise(signed, provider, production, ada):
     provider.default_reply = Reply(500)
     synthetic_checks.start(signed.integration, production, CONTRACT, path="/health", by=ada)

@@ -20,7 +20,7 @@ from tests.alerting.versions import BREAKER, SLUG, Design
 from tests.console import browsing
 from tests.console.marks import read
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("monitoring")]
 
 ALERTS = f"/integrations/{SLUG}/alerts/"
 

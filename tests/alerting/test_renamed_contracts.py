@@ -35,6 +35,7 @@ def rename(approved, ann, sign):
     return lambda: versions.approve(Design(contract="payments-v2").build_document(), ann, sign)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 @pytest.mark.parametrize(("metric", "alert"), [(ERRORS, ERROR_RATE), (BREAKER, OPEN)])
 def test_failing_calls_under_the_old_name_alert(rename, client, tmp_path, metric, alert):
@@ -47,6 +48,7 @@ def test_failing_calls_under_the_old_name_alert(rename, client, tmp_path, metric
     tools.assert_firing(tmp_path, [build_subject(monitoring={"metrics": [metric]})], values, {"8m": [alert]})
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_only_the_new_name_can_have_too_few_calls(rename, client, tmp_path):
     def report_minute(minute):

@@ -112,7 +112,7 @@ def test_service_levels_are_those_of_one_environment(approved, catalog, ann, sig
         assert compared.parse().sla.latency_p99_ms == latency_ms
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_plan_names_the_alerts_that_change(approved, catalog, ann, sign):
     versions.require_promotion()
     revision = versions.approve(Design(breaker_team="", error_percent=40).build_document(), ann, sign)

@@ -28,6 +28,7 @@ def count(name, contract="api"):
     return format_series(f"registry_integration_{name}", contract=contract)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 @pytest.mark.parametrize("registry_up", [f"1x9 {GAP} 1x9", "1x9 0x29 1x9"], ids=["process", "database"])
 def test_each_firing_alert_outlasts_an_outage_of_the_registry(tmp_path, registry_up):

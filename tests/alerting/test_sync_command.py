@@ -18,7 +18,7 @@ from tests.alerting import versions
 from tests.alerting.servers import OWN_FILE
 from tests.alerting.versions import Design
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("monitoring")]
 EDITED_FILE = f"{OWN_FILE}  - name: night-shift\n"
 FILE_EVENTS = {("c_call", "open"), ("c_call", "replace"), ("c_call", "unlink"), ("c_return", "read")}
 

@@ -17,6 +17,7 @@ from tests.console.browsing import sign_in, text
 ENDED, TIMELINE = "/problems/?source=ended-alerts", f"/integrations/{SLUG}/?show=checks"
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.faults
 @pytest.mark.parametrize("has_webhook", [True, False])
 def test_only_an_end_that_prometheus_saw_is_an_end(monitoring, report_breaker, production, ada, oncall, has_webhook):

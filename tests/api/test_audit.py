@@ -41,7 +41,7 @@ def record(by):
     return events.record("team.saved", by=by, subject="team/a")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_no_event_is_skipped_in_whatever_order_transactions_end(transactional_db, ann, client_for):
     collector, chance = Collector(client_for(ann), f"{LOG}?size=3"), random.Random(1)
     with ExitStack() as stack:

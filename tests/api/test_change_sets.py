@@ -17,7 +17,7 @@ JSON = "application/json"
 SETS = "/api/v1/change-sets"
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_set_is_previewed_corrected_submitted_and_rolled_back(approved, client_for, ann, cora, paul, ivy, zoe):
     client = client_for(ann)
     created = client.post(SETS, {"provider": "payment-service", "values": {steps.URL: "nonsense"}}, JSON)

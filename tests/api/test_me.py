@@ -10,6 +10,7 @@ pytestmark = pytest.mark.slow
 ME = "/api/v1/me"
 
 
+@pytest.mark.long("authoring")
 def test_a_review_waits_for_each_signer_until_they_sign(review, sign, client_for, ann, cora, paul, ivy, zoe, mallory):
     signers = {"author": ann, "consumer_lead": cora, "provider_lead": paul, "platform": ivy, "approver": zoe}
     assert client_for(mallory).get(ME).json()["to_sign"] == []
@@ -32,6 +33,7 @@ def test_the_author_sees_whose_lead_has_not_signed(review, ann):
     assert {"role": "provider_lead", "count": 1, "teams": ["payments"]} in me["submitted"][0]["missing_roles"]
 
 
+@pytest.mark.long("authoring")
 def test_queries_do_not_grow_with_the_reviews(catalog, ann, client_for):
     limit = QueryLimit(25)
     for count in range(1, 4):

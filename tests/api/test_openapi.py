@@ -22,12 +22,12 @@ from tests.sample_data import build_document
 PUBLIC = ("/api/v1/keys",)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_description_is_made_without_a_warning(tmp_path: Path) -> None:
     call_command("spectacular", "--file", str(tmp_path / "api.yaml"), "--fail-on-warn", "--validate")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_description_is_valid_openapi(client: Client) -> None:
     response = client.get("/api/schema/")
     assert response["Content-Type"] == "application/vnd.oai.openapi+json"

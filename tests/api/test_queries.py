@@ -11,7 +11,7 @@ LIST = "/api/v1/integrations"
 INTEGRATION = f"{LIST}/orders-to-payments"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_repeated_filter_finds_what_its_values_find_one_by_one(approved, ann, client_for):
     for slug, team, criticality in (("second", "platform", "high"), ("third", "checkout", "medium")):
         document = {

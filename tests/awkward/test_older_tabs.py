@@ -194,7 +194,7 @@ def urls(visitor, side, file_host, settings):
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("field_count", [1, pytest.param(None, marks=pytest.mark.long("sweeps"), id="all")])
 def test_an_older_tab_undoes_nothing(visitor, urls, field_count):
     tabs = find_filled_forms(visitor.client, urls)

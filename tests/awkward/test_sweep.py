@@ -42,7 +42,7 @@ def own(side):
     return Integration.objects.get(slug=side.values["slug"])
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 def test_a_record_a_file_five_forms_and_five_operations_take_awkward_text(visitor, side, texts, filler):
     released = steps.create_released_record(visitor, texts, "orders-to-loyalty")
     steps.apply_record_files(visitor, texts)

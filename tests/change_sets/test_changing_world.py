@@ -71,6 +71,7 @@ def production(catalog, ann, cora, paul, ivy, zoe):
     return Environment.objects.get(slug="production")
 
 
+@pytest.mark.long("review")
 def test_a_set_promotes_only_its_own_version(production, ann, zoe, sign, monkeypatch):
     monkeypatch.setattr(acting, "MAX_IN_REQUEST", 0)
     post(zoe, PROMOTE, {"chosen": list_boxes(open_page(zoe, PROMOTE))})
@@ -80,6 +81,7 @@ def test_a_set_promotes_only_its_own_version(production, ann, zoe, sign, monkeyp
     assert Release.objects.filter(integration__slug="refunds", environment=production).count() == 1
 
 
+@pytest.mark.long("review")
 def test_a_running_rollout_is_named_and_not_ticked(production, catalog, zoe):
     served = Release.objects.get(integration__slug="refunds", environment=production)
     for name in ("one", "two"):

@@ -32,6 +32,7 @@ def use_checklist():
     Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
 
 
+@pytest.mark.long("review")
 def test_each_signer_confirms_once_and_no_first_version_is_ticked(ann, cora, paul, ivy, zoe):
     for slug in ("one", "two", "three"):
         add_draft(slug, ann)
@@ -177,6 +178,7 @@ def test_refusals(ann, zoe, monkeypatch):
     assert "A change set can have at most 1 records. Make several sets" in text(choose(ann, "one", "two"))
 
 
+@pytest.mark.long("review")
 def test_the_pages_need_no_query_for_each_draft(ann, zoe):
     preview_limit, signing_limit = QueryLimit(25), QueryLimit(45)
     for slugs in (["a", "b"], ["c", "d", "e", "f", "g"]):

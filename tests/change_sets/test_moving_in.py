@@ -15,6 +15,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.django_db]
 PAGE_COUNT, ROW_COUNT, MAX_SCREENS = 50, 5, 15
 
 
+@pytest.mark.long("review")
 def test_fifty_pages_and_a_sheet_are_approved_in_fifteen_screens():
     author = sample_data.create_person("author", "Ada Author", group="administrators")
     approver = sample_data.create_person("approver", "Abe Approver", group="approvers")

@@ -43,6 +43,7 @@ def load_policy(slug):
     return Review.objects.open().get(integration__slug=slug).record.contracts[0].policy
 
 
+@pytest.mark.long("review")
 def test_pages_and_programs_get_a_title_with_the_name_of_the_field(ann):
     steps.edit(SOURCE, set_read(1_500), ann)
     sign_in(ann).post("/change-sets/new/", {"draft": SOURCE})
@@ -50,6 +51,7 @@ def test_pages_and_programs_get_a_title_with_the_name_of_the_field(ann):
     assert starting.start_from(starting.Source(draft=SOURCE), by=ann).title == "Change “Read timeout”"
 
 
+@pytest.mark.long("review")
 def test_an_own_value_is_unticked_until_a_person_decides(ann, zoe, approve):
     approve("refunds", set_read(900))
     change_set = copy(set_read(1_500), ann)
@@ -78,6 +80,7 @@ def test_a_program_only_replaces_an_own_value_if_it_names_the_record(ann, approv
     assert "open" in [record["state"] for record in records]
 
 
+@pytest.mark.long("review")
 def test_an_approval_after_the_preview_is_merged_and_asked_about(ann, approve):
     copy(add_status(504), ann)
     page = open_page(ann)
@@ -89,6 +92,7 @@ def test_an_approval_after_the_preview_is_merged_and_asked_about(ann, approve):
     assert load_policy("refunds").retry.retry_on_statuses[-2:] == (408, 504)
 
 
+@pytest.mark.long("review")
 def test_signers_read_who_keeps_a_value_and_sign_only_what_they_saw(ann, zoe, approve):
     def add_own_values(document):
         own = {"timeouts": {"read_ms": 1_900}}
@@ -111,6 +115,7 @@ def test_signers_read_who_keeps_a_value_and_sign_only_what_they_saw(ann, zoe, ap
     assert len(shown) < len(signature.review.findings)
 
 
+@pytest.mark.long("review")
 def test_one_mail_ends_a_set_and_one_button_continues_it(ann, cora, paul, ivy, zoe):
     copy(set_read(1_500), ann)
     send_preview(ann, chosen=list_boxes(open_page(ann))[:2], title="Faster")
@@ -144,6 +149,7 @@ def test_only_the_author_continues_and_never_with_a_colleagues_work(ann, zoe):
     assert "0 records are ready" in text(post(ann, "remaining/", {}))
 
 
+@pytest.mark.long("review")
 def test_a_record_that_has_the_value_does_not_remain(ann, approve):
     approve("refunds", set_read(1_500))
     copy(set_read(1_500), ann)
@@ -169,6 +175,7 @@ def test_an_own_value_that_changes_too_is_not_called_kept():
     assert sentence == "The environment production gets its own value (statuses to retry): 503."
 
 
+@pytest.mark.long("review")
 def test_an_unclear_list_is_typed_and_equal_edits_of_lists_are_one_change(ann, zoe, approve):
     for slug, statuses in ((SOURCE, [500, 408]), ("refunds", [504, 500]), ("vouchers", [408])):
         approve(slug, set_policy(statuses))
@@ -202,6 +209,7 @@ def test_a_time_without_a_clear_unit_is_refused(ann):
     assert list_cells(ann)[cell] == "1.5 s"
 
 
+@pytest.mark.long("review")
 def test_without_a_common_change_every_value_is_listed_and_none_is_called_different(ann, zoe):
     paths = [steps.URL, "overview.purpose", "overview.project", "overview.impact_if_down"]
     start(ann, values=dict.fromkeys(paths, ""))
@@ -212,6 +220,7 @@ def test_without_a_common_change_every_value_is_listed_and_none_is_called_differ
     assert "no way is the most common" in text(open_page(zoe))
 
 
+@pytest.mark.long("review")
 def test_the_next_set_keeps_typed_values_and_offers_own_drafts(ann):
     first = copy(set_read(1_500), ann)
     send_preview(ann, "check/", column="1.5 s\n1.2 s\n1.5 s")
@@ -225,6 +234,7 @@ def test_the_next_set_keeps_typed_values_and_offers_own_drafts(ann):
     assert page.count("Continued in a later set") == 2 and "New set for" not in page
 
 
+@pytest.mark.long("review")
 def test_a_record_remains_until_an_approved_version_has_the_change(ann, sign, approve):
     draft = steps.edit("refunds", reword, ann)
     copy(set_read(1_500), ann)

@@ -33,6 +33,7 @@ from tests.queries import QueryLimit
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]
 
 
+@pytest.mark.long("review")
 def test_each_signer_gets_one_task_and_one_mail(ann, cora, paul, ivy, zoe):
     start(ann)
     assert open_page(zoe).status_code == 404
@@ -52,6 +53,7 @@ def test_each_signer_gets_one_task_and_one_mail(ann, cora, paul, ivy, zoe):
     assert "1 record to sign" in text(post(zoe, "sign/", {"chosen": list_boxes(refused)}))
 
 
+@pytest.mark.long("review")
 def test_another_value_stands_out_and_is_not_ticked(ann, zoe):
     start(ann)
     assert "Nothing is sent yet" in text(send_preview(ann, **{max(list_cells(ann)): "https://pay.example.net/v2"}))
@@ -87,6 +89,7 @@ def test_a_run_that_was_altered_in_the_database_signs_nothing(ann, zoe, mallory,
     assert ChangeSetStep.objects.exclude(refusal="").count() == 3
 
 
+@pytest.mark.long("review")
 def test_the_work_of_colleagues_is_never_submitted(ann, approved):
     colleague = sample_data.create_person("bob", "Bob Baker", group="lead-architects")
     draft = steps.edit(approved.slug, move_url, ann)
@@ -125,6 +128,7 @@ def test_an_external_signer_learns_only_of_their_own_record(ann, ada, sign):
     assert open_page(erik).status_code == 404
 
 
+@pytest.mark.long("review")
 def test_a_new_environment_takes_one_url_for_each_api(ann, ada):
     entries.save_environment(slug="asia", name="Asia", position=9, by=ada)
     sign_in(ann).post("/change-sets/new/", {"environment": "asia"})
@@ -135,6 +139,7 @@ def test_a_new_environment_takes_one_url_for_each_api(ann, ada):
     assert "No record needs" in text(sign_in(ann).post("/change-sets/new/", {"environment": "staging"}))
 
 
+@pytest.mark.long("review")
 def test_a_replaced_system_keeps_none_of_its_urls(ann, ada, catalog):
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], contact="bank@example.com", by=ada)
     sign_in(ann).post("/change-sets/new/", {"system": "payment-service", "successor": "bank", "chosen": ["refunds"]})
@@ -144,6 +149,7 @@ def test_a_replaced_system_keeps_none_of_its_urls(ann, ada, catalog):
     assert (contract.provider, {row.url for row in contract.base_urls}) == ("bank", {NEW_URL})
 
 
+@pytest.mark.long("review")
 def test_author_and_signers_learn_that_a_replaced_systems_url_stays(ann, ada, zoe, catalog):
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], contact="bank@example.com", by=ada)
     old_url = sample_data.build_document()["contracts"][0]["base_urls"][0]["url"]
@@ -156,6 +162,7 @@ def test_author_and_signers_learn_that_a_replaced_systems_url_stays(ann, ada, zo
     assert warning in text(open_page(zoe))
 
 
+@pytest.mark.long("review")
 def test_equal_warnings_take_one_justification_and_violators_one_value(ann, cora, paul, ivy, zoe):
     HouseRule.objects.create(slug="few-retries", definition=FEW_RETRIES | {"severity": "warning"})
     start(ann, values={"contracts[*].policy.retry.max_retries": 3})
@@ -167,6 +174,7 @@ def test_equal_warnings_take_one_justification_and_violators_one_value(ann, cora
     assert "3 records are ready" in text(send_preview(ann, "check/", column="2"))
 
 
+@pytest.mark.long("review")
 def test_a_withdrawn_set_can_be_made_again(ann, zoe):
     start(ann)
     send_preview(ann, chosen=list_boxes(open_page(ann))[:1])
@@ -189,6 +197,7 @@ def test_too_many_records_are_refused_at_once(ann):
     assert not ChangeSet.objects.exists()
 
 
+@pytest.mark.long("review")
 def test_an_approved_set_is_one_task_to_promote(catalog, ann, cora, paul, ivy, zoe):
     staging = catalog.environments["staging"]
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
@@ -199,6 +208,7 @@ def test_an_approved_set_is_one_task_to_promote(catalog, ann, cora, paul, ivy, z
     assert len(list_boxes(sign_in(zoe).get(task.url))) == 3
 
 
+@pytest.mark.long("review")
 def test_a_set_follows_a_new_round_only_with_the_same_content(ada, ann, cora, paul, ivy, zoe, sign):
     start(ann)
     send_preview(ann)
@@ -217,6 +227,7 @@ def test_a_set_follows_a_new_round_only_with_the_same_content(ada, ann, cora, pa
     assert sign_in(ann).get(f"/integrations/{draft.integration.slug}/review/?version=1.1").status_code == 200
 
 
+@pytest.mark.long("review")
 def test_a_system_is_replaced_by_name_and_in_one_line(ann, ada, catalog):
     for slug, name in (("bank", "The Bank"), ("one", "Twin"), ("two", "Second")):
         entries.save_system(slug=slug, name=name, team=catalog.teams["platform"], contact="bank@example.com", by=ada)
@@ -235,6 +246,7 @@ def test_a_system_is_replaced_by_name_and_in_one_line(ann, ada, catalog):
     assert "payments@example.com → bank, team platform, contact bank@example.com" in page
 
 
+@pytest.mark.long("review")
 def test_a_set_says_which_reviews_cannot_finish(ann, cora, paul, ivy, zoe):
     start(ann)
     send_preview(ann)

@@ -58,6 +58,7 @@ def create(person, **typed):
     )
 
 
+@pytest.mark.long("review")
 def test_the_team_sees_a_disagreement_and_proposes_a_set(shop, ann, cora, paul, ivy, zoe, mallory):
     page = text(sign_in(paul).get(PAGE))
     assert "in 2 live records" in page and "Production URL The records disagree" in page
@@ -88,6 +89,7 @@ def test_a_url_counts_only_where_it_is_served(approved, ann, sign, catalog):
     assert steps.NEW_URL not in page and "120 requests a minute" in page and "in 1 live record " in page
 
 
+@pytest.mark.long("review")
 def test_each_team_is_told_of_a_deprecation_once(three_records, shop, mia, ann, cora, paul, ivy, zoe, sign):
     draft = steps.edit("shop", lambda document: get_contract(document)["operations"].pop(0), ann)
     fields = {"api": API, "route": "POST /payments", "sunset": "2031-03-31", "successor": "POST /v2/payments"}

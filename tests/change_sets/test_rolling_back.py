@@ -6,7 +6,7 @@ from registry.models import Release
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("review")
 ROLL_BACK = "roll-back/?environment=production"
 
 

@@ -144,6 +144,7 @@ def go_as_a_set(author, signers, approver):
 SEEDS = [pytest.param(seed, marks=pytest.mark.slow if seed == 1 else pytest.mark.long("sweeps")) for seed in range(16)]
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_set_equals_the_single_path(seed, catalog, ann, cora, paul, ivy, zoe, oncall, sign, monkeypatch):
     chance = random.Random(seed)

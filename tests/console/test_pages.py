@@ -117,7 +117,7 @@ def test_page_query_counts(
     assert response.status_code == 200
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_no_page_needs_more_queries_for_more_rows(approved, catalog, by_ann, ann, ada, sign, ann_in_team):
     urls = [reverse(name, kwargs=url_kwargs) + query for name, url_kwargs, query, _ in FULL]
     urls += list_api_collections(by_ann)
@@ -230,7 +230,7 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
     assert response["Location"].startswith(reverse("sign-in"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_integration_list_query_count_is_constant(by_ann: Client, ann: Person, catalog: sample_data.Catalog) -> None:
     limit = QueryLimit(15)
     for size in (10, 60):
@@ -242,7 +242,7 @@ def test_integration_list_query_count_is_constant(by_ann: Client, ann: Person, c
             by_ann.get(reverse("integrations"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_pages_of_the_list_go_forth_and_back(by_ann: Client, ann: Person) -> None:
     for number in range(55):
         integrations.create(name=f"Number {number:03}", slug=f"n-{number}", by=ann)

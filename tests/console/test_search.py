@@ -148,11 +148,13 @@ def test_header_search_box_submits_to_global_search(by_ann: Client) -> None:
     assert re.search(r'<form class="bar-search"[^>]+action="/search/"', bar)
 
 
+@pytest.mark.slow
 def test_a_list_without_a_match_leads_to_the_search(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(reverse("integrations"), {"q": "RATE LIMITED & more"})
     assert 'href="/search/?q=RATE%20LIMITED%20%26%20more"' in page.content.decode()
 
 
+@pytest.mark.slow
 def test_external_user_gets_the_same_results_for_own_integrations(
     client: Client, approved: Integration, cora: Person
 ) -> None:

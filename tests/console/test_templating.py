@@ -17,6 +17,7 @@ BIDI_TEXT = "up to \u202e0005\u202c euro"
 VISIBLE_TEXT = "up to ⟨U+202E⟩0005⟨U+202C⟩ euro"
 
 
+@pytest.mark.long("authoring")
 def test_pages_show_invisible_characters_in_stored_data(client: Client, draft: Revision, ann: Person) -> None:
     Integration.objects.update(name=f"Refunds {BIDI_TEXT}")
     Person.objects.filter(pk=ann.pk).update(first_name="Ann\u200b")

@@ -86,6 +86,7 @@ def test_a_marked_field_is_personal():
     assert personal_fields.list_personal_fields(record) == ["email"]
 
 
+@pytest.mark.long("authoring")
 def test_a_webhook_gets_the_example(second, zoe, settings):
     releases.roll_back(second.releases.get(environment__slug="production", number=1), by=zoe, reason="Too slow")
     example = json.loads(EXAMPLES["webhook"].text)

@@ -78,6 +78,7 @@ def test_a_message_is_told_from_a_docstring():
     assert find_in_module("console/live.py", tree) == ["serves"]
 
 
+@pytest.mark.long("authoring")
 def test_pages_messages_and_manual_have_no_dropped_word():
     pages = [PROJECT / "README.md", *PROJECT.glob("docs/**/*.md")]
     words = {

@@ -21,6 +21,7 @@ FAULTS = {
 }
 
 
+@pytest.mark.long("browser")
 @pytest.mark.parametrize(("good", "bad", "rule"), FAULTS.values(), ids=FAULTS)
 def test_a_fault_is_found_after_a_similar_page_passed(context, violations, good, bad, rule):
     page = context.new_page()

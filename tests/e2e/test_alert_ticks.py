@@ -8,6 +8,7 @@ from tests.e2e.writing import Author
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.long("browser")
 def test_a_new_alert_is_for_nobody_until_it_is_ticked(visit, violations):
     page = visit("ann")
     author = Author(page)

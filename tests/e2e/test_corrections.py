@@ -9,6 +9,7 @@ from tests.e2e.sessions import open_as
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
 
+@pytest.mark.long("browser")
 def test_a_reviewer_comments_signs_and_withdraws(live_server, context, review, cora, violations):
     page = context.new_page()
     open_as(page, live_server.url, cora)

@@ -24,7 +24,7 @@ from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Stream
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 
 
 @pytest.fixture

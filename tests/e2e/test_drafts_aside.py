@@ -14,6 +14,7 @@ BASE = "/integrations/orders-to-payments/"
 CHANGE = f"{BASE}live/change/?environment=production"
 
 
+@pytest.mark.long("browser")
 def test_one_form_makes_room_and_one_brings_the_draft_back(
     approved, ann, sign, context, live_server, list_layout_problems
 ):

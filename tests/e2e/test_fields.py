@@ -13,7 +13,7 @@ from tests.e2e import editor_page
 from tests.e2e.editor_page import DESIGN, SAVED, find_status, load_document
 from tests.e2e.writing import Author
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 draft, visit = editor_page.draft, editor_page.visit
 ERRORS = "contracts.0.errors"
 

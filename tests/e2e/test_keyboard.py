@@ -7,7 +7,7 @@ from playwright.sync_api import Page, expect
 
 from registry.demo import files
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 
 def press(page: Page, *keys: str) -> None:

@@ -22,6 +22,7 @@ def test_pages_are_accessible(context, live_server, list_layout_problems, name, 
     assert list_layout_problems(context.new_page(), live_server.url + path, f"manual-{name}", status=status) == {}
 
 
+@pytest.mark.long("browser")
 def test_help_and_search_work_without_javascript(visit, picture):
     page = visit("ann", java_script_enabled=False)
     page.set_viewport_size({"width": 320, "height": 700})

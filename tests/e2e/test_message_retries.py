@@ -12,6 +12,7 @@ from tests.e2e.editor_page import visit as visit
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.long("browser")
 def test_the_picture_follows_the_retries_and_their_topic(visit, list_page_problems):
     store(build_consumer_document({}), Person.objects.get(username="ann"))
     page = visit("ann", "")

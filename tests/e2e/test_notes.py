@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.long("browser")
 def test_diagrams_are_drawn_as_pictures_and_the_pages_are_accessible(visit, list_page_problems):
     page = visit("ann")
     page.goto("/integrations/orders-to-payments/design/")

@@ -9,6 +9,7 @@ pytestmark = pytest.mark.browser
 RETRY = "contracts.0.policy.retry"
 
 
+@pytest.mark.long("browser")
 def test_the_number_leads_to_a_yellow_blank_and_goes_with_it(visit, violations, picture):
     page = visit("ann")
     author = Author(page)

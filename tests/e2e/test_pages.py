@@ -12,7 +12,7 @@ from tests.drafts import save_section
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 
 
 @pytest.fixture

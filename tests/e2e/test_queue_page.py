@@ -11,7 +11,7 @@ from tests import background
 from tests.console.dead_letters.queues import queue as queue
 from tests.e2e.sessions import open_as
 
-pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]
 
 
 def open_demo_queue(live_server, context, queue, width=1366):

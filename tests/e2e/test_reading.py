@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.wide_tables import LIST_BROKEN_WORDS
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 PAGES = "/integrations/orders-to-payments"
 LAPTOP = {"width": 1366, "height": 768}
 HEAD_HEIGHT, FOOT_HEIGHT = 220, 110

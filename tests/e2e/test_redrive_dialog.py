@@ -56,6 +56,7 @@ def dialog(live_server, context, approved, stream, ops_on_call):
     return page
 
 
+@pytest.mark.long("browser")
 def test_the_decision_fits_one_screen_and_follows_the_ticks(dialog):
     expect(dialog.get_by_role("heading", level=1)).to_have_text("Redrive 55 of 61 messages")
     expect(dialog.locator("#route")).to_contain_text("→ payment-workers")

@@ -19,6 +19,7 @@ from tests.on_call import ops_on_call as ops_on_call
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
 
+@pytest.mark.long("browser")
 def test_the_dialog_opens_by_itself_when_the_messages_are_reread(
     live_server, context, source, valkey, lead, list_page_problems
 ):

@@ -10,6 +10,7 @@ from tests.registry.services.live.live_steps import approve_next
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.long("browser")
 def test_a_roll_back_is_readable_on_the_review_and_signing_pages(
     transactional_db, context, live_server, approved, ann, zoe, sign, picture, list_page_problems
 ):

@@ -16,6 +16,7 @@ def sign_in_again(page, password):
     page.get_by_role("button", name="Sign in").click()
 
 
+@pytest.mark.long("browser")
 def test_a_comment_outlives_its_session(visit):
     page = visit("cora")
     page.goto(REVIEW)

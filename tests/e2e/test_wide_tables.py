@@ -11,6 +11,7 @@ from tests.wide_tables import LIST_BROKEN_WORDS, build_layout, build_wide_note
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.long("browser")
 @pytest.mark.parametrize("name", ["ann", "ivy"])
 def test_wide_tables_scroll_for_authors_and_readers(visit, list_page_problems, picture, name):
     store(build_layout(3) | build_wide_note(12)[0], Person.objects.get(username="ann"))

@@ -42,6 +42,7 @@ def errand(transactional_db: None) -> Iterator[ConsumerConfig]:
         broker.delete(config.stream)
 
 
+@pytest.mark.long("kills")
 def test_sdk_applies_every_event_once_under_kills(errand: ConsumerConfig) -> None:
     effects = count_effects_under_kills(replace(errand, recipe="once"))
     assert effects == {f"evt-{number}": 1 for number in range(EVENTS)}

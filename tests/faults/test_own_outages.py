@@ -9,7 +9,7 @@ from server.launching.processes import stop
 from tests.faults.neighbours.world import wait_until
 from tests.faults.site import PAGE, run_site
 
-pytestmark = pytest.mark.faults
+pytestmark = [pytest.mark.faults, pytest.mark.long("kills")]
 
 
 @pytest.fixture(scope="module")

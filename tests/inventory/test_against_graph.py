@@ -81,7 +81,7 @@ def check_counts(browser, rows):
         assert list_slugs(browser, url.replace("&amp;", "&")) == own
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("seed", range(2))
 def test_pages_agree_with_the_graph_of_the_rows(catalog, ann, ada, paul, sign, seed):
     organisation.change(review_mode="one_approver", by=ada)

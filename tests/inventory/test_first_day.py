@@ -28,6 +28,7 @@ def zip_pages(slugs):
     return SimpleUploadedFile("wiki.zip", content.getvalue())
 
 
+@pytest.mark.long("importing")
 def test_thirty_rows_and_ten_pages_are_an_inventory_in_five_screens(ann):
     rows = build_rows(0)
     described = [row.slug for row in rows[:10]]

@@ -11,7 +11,7 @@ from tests.console.authoring.importing.document_table import press, upload
 from tests.console.browsing import sign_in, text
 from tests.inventory.sheet import import_rows, load_documents
 
-pytestmark = pytest.mark.usefixtures("catalog")
+pytestmark = [pytest.mark.usefixtures("catalog"), pytest.mark.long("importing")]
 KEYS = """# Keys of IF-7
 
 See [escaped](Wallet%20sync.md), [bracketed](<Wallet sync.md#limits>), <a href="sub/ledger.html">html</a>,

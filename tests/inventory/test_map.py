@@ -83,6 +83,7 @@ def is_on_edge(point, box):
     return min(abs(x - left), abs(x - left - width)) < 1 and top < y < top + height
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(("system_count", "row_count"), [(17, 27), (20, 34), (60, 100), (60, 150)])
 def test_a_company_is_drawn_whole(catalog, ann, system_count, row_count):
     rows = build_company(system_count, row_count)
@@ -109,6 +110,7 @@ def test_a_company_is_drawn_whole(catalog, ann, system_count, row_count):
     check_columns(around)
 
 
+@pytest.mark.long("importing")
 def test_one_more_system_gives_teams(catalog, ann):
     import_company(build_company(61, 70), ann)
     page = sign_in(ann).get("/landscape/")

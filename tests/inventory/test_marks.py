@@ -61,6 +61,7 @@ def test_what_is_signed_and_live_cannot_be_unmarked(approved, ann):
     assert (response.status_code, Integration.objects.get().name) == (409, approved.name)
 
 
+@pytest.mark.slow
 def test_a_sheet_asks_once_for_each_status_and_keeps_its_ids(catalog, ann):
     browser = sign_in(ann)
     page = browser.post("/landscape/import/", {"text": SHEET.decode()}, follow=True)
@@ -75,6 +76,7 @@ def test_a_sheet_asks_once_for_each_status_and_keeps_its_ids(catalog, ann):
     ]
 
 
+@pytest.mark.slow
 def test_a_later_sheet_only_changes_marks_when_asked(catalog, ann):
     import_sheet(SHEET, ann)
     later = SHEET.replace(b"Live", b"Stopped").replace(b"pilot", b"In production")
@@ -92,18 +94,21 @@ def test_a_sheet_leaves_a_mark_that_was_set_by_hand_and_says_so(catalog, ann):
     assert {row.slug: list(row.differences) for row in plan.integrations}["if-2"] == ["Whether it runs"]
 
 
+@pytest.mark.slow
 def test_a_party_that_a_row_has_lost_is_a_difference(catalog, ann):
     import_sheet(SHEET.replace(b"IF-2,Shop,", b"IF-2,Shop;Wallet,"), ann)
     differences = {row.slug: list(row.differences) for row in import_sheet(SHEET, ann).integrations}
     assert differences["if-2"] == ["Party wallet, which the row lacks"]
 
 
+@pytest.mark.slow
 def test_a_row_without_sides_is_a_doubt_and_never_nothing(catalog, ann):
     import_sheet(b"Source,Target,Status\nOrder Service,Payment Service,Live\n", ann)
     words = text(sign_in(ann).get("/systems/payment-service/down/"))
     assert "don't say for certain" in words and "which of its systems is the provider" in words
 
 
+@pytest.mark.long("importing")
 def test_a_lead_has_one_row_and_gets_no_mail(draft, ann, paul):
     announcing.announce()
     labels.mark_running([draft.integration_id], is_running=True, by=ann)
@@ -115,6 +120,7 @@ def test_a_lead_has_one_row_and_gets_no_mail(draft, ann, paul):
     assert not Notice.objects.filter(person=paul).exists()
 
 
+@pytest.mark.slow
 def test_the_row_without_a_time_follows_a_comment(draft, ann, paul):
     labels.mark_running([draft.integration_id], is_running=True, by=ann)
     thread = threads.open_thread(draft, path="", text="Why?", by=paul)
@@ -123,6 +129,7 @@ def test_the_row_without_a_time_follows_a_comment(draft, ann, paul):
     assert words.index("It is cheaper.") < words.index("1 integration of yours runs unsigned")
 
 
+@pytest.mark.slow
 def test_an_external_person_only_counts_their_own(catalog, ann, paul):
     import_sheet(SHEET.replace(b"Idea", b"Live"), ann)
     Person.objects.filter(pk=paul.pk).update(is_external=True)
@@ -134,6 +141,7 @@ def test_an_empty_registry_begins_with_a_spreadsheet(catalog, ann):
     assert 'action="/landscape/import/"' in sign_in(ann).get("/").text
 
 
+@pytest.mark.long("importing")
 def test_a_record_with_nothing_to_measure_opens_on_its_design(draft, ann, sign):
     browser, url = sign_in(ann), f"/integrations/{draft.integration.slug}/"
     page = browser.get(url, follow=True)

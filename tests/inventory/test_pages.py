@@ -65,6 +65,7 @@ def choose(page, path, label):
     return {select["name"]: next(option["value"] for option in select.select("option") if label in option.text)}
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("seed", range(2))
 def test_pages_land_where_the_model_says(ann, ada, sign, seed):
     organisation.change(review_mode="one_approver", by=ada)
@@ -120,6 +121,7 @@ def test_a_tick_only_replaces_the_value_that_was_shown(ann, is_edited, expected)
     assert load_documents()["if-7"]["overview"]["criticality"] == expected
 
 
+@pytest.mark.long("importing")
 def test_typed_systems_of_a_row_make_no_duplicate(ann):
     pairs, browser = import_rows(ann), sign_in(ann)
     table = upload(browser, write_page("a.md", "Keys"), write_page("b.md", "IF-8"))

@@ -95,7 +95,7 @@ def test_a_copy_drops_only_the_addresses_of_the_side_that_changes(address):
     assert sides == ["consumer" if address.endswith("webhook") else "provider"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_replacing_asks_for_every_address(yak, ann, sign):
     document = build_document()
     for address in set(ADDRESSES) - {"events.0.webhook"}:
@@ -104,7 +104,7 @@ def test_replacing_asks_for_every_address(yak, ann, sign):
     assert not has_mark(replace_system("payment-service", ann))
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_script_has_to_replace_every_address(yak, ann, sign):
     document = build_document()
     addresses = set(ADDRESSES) - {"events.0.webhook"}
@@ -134,7 +134,7 @@ def test_a_script_has_to_replace_every_address(yak, ann, sign):
     assert "marked.example.com" not in json.dumps(Review.objects.open().get().document)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("address", USES)
 def test_every_page_knows_a_system_that_is_no_party(address, kim, yak, ann, ada, sign):
     steps.add_approved("dinner", ann, sign, mark(address, spell(address), build_document()))

@@ -60,6 +60,7 @@ def submit_by_apply(client, author, integration, document, claims):
     assert response.status_code == 200, response.text
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("claims", [{}, {"same_meaning": True}], ids=["no claim", "same meaning"])
 @pytest.mark.parametrize("address", list_texts(documents.parse(FIRST_VERSION)))
 def test_each_route_asks_the_same_signers(draft, kim, ann, ada, sign, address, claims):

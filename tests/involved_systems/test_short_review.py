@@ -132,7 +132,7 @@ def test_a_short_review_changes_no_setting_check_right_or_signer(live, ann, zoe,
     assert full_reviews == (["testing.scenarios.0.expected"] if has_results else [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_seven_of_nine_everyday_edits_take_the_short_review(live, ann):
     for address, value in (SHORT_EDITS | BINDING_EDITS).items():
         review = submit_in_console(ann, documents.dump(addresses.replace(live.in_force.record, address, value)))
@@ -176,6 +176,7 @@ def test_the_leads_are_not_told_of_a_new_project(live, ann, cora):
     assert not Notice.objects.filter(person=cora, at__gte=review.submitted_at).exists()
 
 
+@pytest.mark.long("review")
 def test_new_words_in_a_contract_still_need_the_tick_beside_a_contact(live, ann, zoe):
     sections = edit(CONTACT | {"contracts.0.fallback": "In euros"})
     review = submit_in_console(ann, sections)
@@ -197,6 +198,7 @@ def test_the_dialog_names_no_reason_where_two_people_sign_everything(live, ann, 
     assert "data-full-reason" not in open_submit_page(ann, edit(BINDING_EDITS)).text
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("reason", ["names the changed section", "the tags have changed", "has test results"])
 def test_other_reasons_for_a_full_review_hold_for_descriptive_fields(live, ann, ada, zoe, reason):
     if "section" in reason:
@@ -211,6 +213,7 @@ def test_other_reasons_for_a_full_review_hold_for_descriptive_fields(live, ann, 
     assert submit_in_console(ann, sections).minimums == ALL_FIVE
 
 
+@pytest.mark.long("review")
 def test_the_document_does_not_call_a_new_contact_wording(live, ann, sign):
     for values in (CONTACT, {"overview.purpose": "To pay."}):
         sign(submit(ann, **edit(values)), *TWO)
@@ -218,7 +221,7 @@ def test_the_document_does_not_call_a_new_contact_wording(live, ann, sign):
         assert "Only wording or descriptive fields have changed since version 1.0," in page.text
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("section", [None, "overview", "topology", "consistency", "monitoring"])
 def test_a_note_that_may_hold_terms_needs_the_tick(live, ann, sign, section):
     note = {"title": "From the sheet", "section": section, "text": "Frequency: Real time"}

@@ -38,6 +38,7 @@ def test_each_team_signs_its_own_part_of_a_first_version(draft, kim, ann, paul, 
     assert Integration.objects.get().in_force == review.revision
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("sections", "leads"),
     [
@@ -63,6 +64,7 @@ def test_a_team_that_cannot_sign_for_itself_is_signed_for(draft, kim, ann, paul,
     assert Integration.objects.get().in_force
 
 
+@pytest.mark.long("review")
 def test_both_teams_sign_when_their_steps_swap(draft, ann, approve):
     steps = [STEP, STEP | {"name": "Serve", "service": "zebra"}]
     approve(THREE_PARTIES | {"saga": build_saga() | {"steps": steps}})
@@ -70,6 +72,7 @@ def test_both_teams_sign_when_their_steps_swap(draft, ann, approve):
     assert review.requirement["minimums"]["provider_lead"] == 2
 
 
+@pytest.mark.long("review")
 def test_a_rule_for_two_leads_can_still_be_met(draft, kim, ann, ada, sign, approve):
     approve(THREE_PARTIES)
     approvals.save_rule(name="Two", weight=1, minimums=ALL_FIVE | {"provider_lead": 2}, by=ada)
@@ -79,6 +82,7 @@ def test_a_rule_for_two_leads_can_still_be_met(draft, kim, ann, ada, sign, appro
     assert Integration.objects.get().in_force == review.revision
 
 
+@pytest.mark.long("review")
 def test_an_older_review_keeps_its_signers_until_its_approver_asks_everyone(
     draft, kim, ann, paul, zoe, without_triggers
 ):
@@ -109,6 +113,7 @@ def test_a_reader_that_is_no_party_hears_of_a_break_if_it_may_see_the_record(dra
     assert ["meal.done.v2" in notice for notice in texts] == ([] if is_external else [True])
 
 
+@pytest.mark.long("review")
 def test_a_lost_compensation_is_a_change_for_the_worse(draft, ann, paul, sign):
     sign(submit(ann, **build_document()))
     submit(ann, saga=build_saga(compensation="none needed"))
@@ -130,16 +135,19 @@ def rewording(request, draft, ann, ada, sign):
     return build_texts("In euros")[request.param]
 
 
+@pytest.mark.long("review")
 def test_without_the_tick_everyone_signs(rewording, ann, paul):
     assert submit_in_console(ann, rewording).requirement["minimums"] == ALL_FIVE
     assert "Breaking change: unknown" in read_notice(paul)
 
 
+@pytest.mark.long("review")
 def test_the_tick_stands_beside_the_words(rewording, ann):
     words = text(open_submit_page(ann, rewording))
     assert 0 < words.index("The new words mean the same") - words.index("euros") < 20
 
 
+@pytest.mark.long("review")
 def test_the_approver_reads_the_claim_and_the_leads_get_the_change(rewording, ann, cora, paul, zoe, ada):
     review = submit_in_console(ann, rewording, same_meaning="on")
     assert review.requirement["minimums"] == TWO

@@ -33,6 +33,7 @@ def list_wrong(comparisons):
 SWEEPS = [pytest.param(seed, 12, 1, marks=pytest.mark.long("sweeps")) for seed in (2, 3)]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("seed", "steps", "systems"), [pytest.param(1, 4, 1, marks=pytest.mark.slow), *SWEEPS])
 def test_overviews_agree_with_the_settings_api(ada, ann, zoe, monkeypatch, seed, steps, systems):
     real_now = timezone.now

@@ -17,6 +17,7 @@ from tests.awkward.visitor import Visitor, undone
 from tests.console.browsing import sign_in, text
 from tests.consumed_topic import TOPIC, build_consumer_document
 
+pytestmark = pytest.mark.long("monitoring")
 SLUG = "orders-to-payments"
 STARTS = [
     f"/integrations/{SLUG}/",
@@ -78,7 +79,6 @@ def read_pages(record, ann, sign):
         return {url: " ".join(page.text_content().split()) for url, page in pages.items()}
 
 
-@pytest.mark.slow
 def test_words_are_shown_wherever_the_value_would_be(catalog, ann, sign, monkeypatch):
     monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     Team.objects.update(contact="")

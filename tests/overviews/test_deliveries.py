@@ -28,6 +28,7 @@ def clearing(ada, ann, zoe, monkeypatch):
     return Clearing(Company(ada, ann, zoe), monkeypatch)
 
 
+@pytest.mark.long("monitoring")
 def test_each_missed_deadline_fails_and_is_told_once(clearing):
     clearing.release()
     clearing.go_to(1, 5)
@@ -53,6 +54,7 @@ def test_each_missed_deadline_fails_and_is_told_once(clearing):
     assert clearing.states == ["holds"]
 
 
+@pytest.mark.long("monitoring")
 def test_only_the_served_deadline_counts_and_not_for_the_past(clearing):
     clearing.release(deadline=None)
     clearing.report()
@@ -83,6 +85,7 @@ def test_wrong_reports_are_refused_and_a_repeated_one_counts_once(clearing):
     assert not FileDelivery.objects.exists()
 
 
+@pytest.mark.long("monitoring")
 def test_the_folder_check_records_when_a_file_really_appeared(clearing, tmp_path, settings, ada):
     settings.CHECK_NETWORKS = [ip_network("127.0.0.1/32")]
     port = find_free_port()
@@ -117,6 +120,7 @@ def test_a_file_record_offers_nothing_that_only_calls_have(clearing, ada):
         assert re.findall("(?i).{40}(?:breaker|tracing|p99|No service is connected|requests_total).{20}", page) == []
 
 
+@pytest.mark.long("monitoring")
 def test_a_missing_file_is_broken_everywhere_without_waiting_for_its_turn(clearing, mallory, monkeypatch):
     monkeypatch.setattr(storing, "IN_TURN", 0)
     clearing.release()

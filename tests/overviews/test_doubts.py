@@ -152,6 +152,7 @@ def test_a_missing_group_does_not_stand_beside_its_messages(topic, read, wait):
     assert read("topic") == ([(f"Topic {name}", "holds")], {"holds"})
 
 
+@pytest.mark.long("monitoring")
 def test_a_refused_login_does_not_outlast_its_repair(topic, read, wait, monkeypatch):
     name, broker, _ = topic
     monkeypatch.setenv("BROKER_STREAMS", "nobody:wrong")

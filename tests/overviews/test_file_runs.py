@@ -49,6 +49,7 @@ def miss_second_file(clearing, **definition):
     clearing.go_to(2, 5)
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(1, 8))])
 @pytest.mark.parametrize(
     ("definition", "hours", "early", "late"),
@@ -86,6 +87,7 @@ def test_stored_outcomes_agree_with_a_diary(clearing, seed, definition, hours, e
     assert list_outcomes()[: len(diary)] == diary
 
 
+@pytest.mark.long("monitoring")
 def test_met_needs_the_file_of_each_run_only_if_that_is_signed(clearing):
     clearing.go_to(0, 20)
     for day, expected, state in ((1, None, "holds"), (2, "each_run", "fails")):
@@ -99,6 +101,7 @@ def test_met_needs_the_file_of_each_run_only_if_that_is_signed(clearing):
     assert list_outcomes() == ["in_time", "in_time", "missing", "in_time"]
 
 
+@pytest.mark.long("monitoring")
 def test_the_file_of_another_day_does_not_end_a_miss(clearing):
     miss_second_file(clearing, date_in_name="the same day")
     for day in (-30, 1, 3):
@@ -107,6 +110,7 @@ def test_the_file_of_another_day_does_not_end_a_miss(clearing):
     assert (clearing.states, list_outcomes()) == (["fails"], ["in_time", "missing"])
 
 
+@pytest.mark.long("monitoring")
 def test_rewording_renaming_and_rolling_back_erase_no_miss(clearing, ada):
     location = "ftp://127.0.0.1/"
     miss_second_file(clearing, location=location)
@@ -127,6 +131,7 @@ def test_rewording_renaming_and_rolling_back_erase_no_miss(clearing, ada):
     assert Event.objects.filter(kind="file.late").count() == 3
 
 
+@pytest.mark.long("monitoring")
 def test_a_retired_record_awaits_no_files(clearing):
     miss_second_file(clearing)
     before = list_outcomes()
@@ -146,6 +151,7 @@ def test_runs_in_a_gap_between_listings_are_not_missing(clearing, ada):
     assert list_outcomes() == ["missing", "not_watched", "not_watched", "not_watched"]
 
 
+@pytest.mark.long("monitoring")
 def test_runs_before_the_first_report_are_not_missing(clearing):
     clearing.go_to(0, 20)
     clearing.release(schedule="0 8,12,16 * * * UTC", deadline="17:00 UTC", file_expected="each_run")
@@ -155,6 +161,7 @@ def test_runs_before_the_first_report_are_not_missing(clearing):
     assert list_outcomes() == ["not_watched", "in_time", "missing"]
 
 
+@pytest.mark.long("monitoring")
 def test_a_run_that_the_worker_stores_while_a_page_loads_keeps_its_file(clearing):
     clearing.release()
     clearing.go_to(1, 3)
@@ -172,6 +179,7 @@ def test_a_run_that_the_worker_stores_while_a_page_loads_keeps_its_file(clearing
     assert FileRun.objects.count() == 1
 
 
+@pytest.mark.long("monitoring")
 def test_owners_excuse_runs_afterwards_and_beforehand(clearing):
     miss_second_file(clearing)
     owner, stranger = (sign_in(Person.objects.get(username=name)) for name in ("beta-lead", "delta-lead"))
@@ -197,6 +205,7 @@ def test_owners_excuse_runs_afterwards_and_beforehand(clearing):
         excuses.excuse(Integration.objects.get(), company.production, "gone", period, reason="Strike", by=company.ada)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("first_day", "last_day", "message"),
     [(400, 401, "over a year from now"), (3, 2, "within three months"), (3, 100, "within three months")],
@@ -220,6 +229,7 @@ def test_a_stranger_can_neither_excuse_a_run_nor_withdraw_an_excuse(clearing):
     assert FileExcuse.objects.get() == stored
 
 
+@pytest.mark.long("monitoring")
 def test_a_punctual_file_shows_on_the_page_of_its_team(clearing, ann):
     clearing.release()
     clearing.go_to(1, 3)
@@ -232,6 +242,7 @@ def test_a_punctual_file_shows_on_the_page_of_its_team(clearing, ann):
     assert "In time" not in text(sign_in(ann).get("/teams/alpha-team/"))
 
 
+@pytest.mark.long("monitoring")
 def test_the_metric_follows_each_environment_without_a_worker(clearing, client):
     def scrape():
         return dict(re.findall(r'registry_file_missing{.*environment="(\w+)".*} (\d)', client.get("/metrics").text))
@@ -278,6 +289,7 @@ def test_a_file_keeps_its_run_when_another_name_is_signed_before_the_deadline(cl
     assert list_outcomes() == ["in_time", "missing"]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("prefix", ["OLD", "NEW"])
 def test_a_missed_file_can_come_under_its_old_or_new_name(clearing, prefix):
     clearing.go_to(0, 12)
@@ -289,6 +301,7 @@ def test_a_missed_file_can_come_under_its_old_or_new_name(clearing, prefix):
     assert list_outcomes() == ["late"]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("hour", "outcome"), [(5.5, "in_time"), (7, "late"), (None, "missing")])
 def test_a_waiting_run_keeps_its_deadline_if_the_new_one_has_passed(clearing, hour, outcome):
     clearing.go_to(0, 12)
@@ -319,6 +332,7 @@ def test_runs_with_one_name_are_announced_on_every_day_of_the_week(pattern, day)
     assert "Several runs have the same name, and a dated name counts once." in remarks
 
 
+@pytest.mark.long("monitoring")
 def test_a_name_that_counted_for_an_earlier_run_is_not_denied(clearing):
     clearing.release(**THRICE, date_in_name="the same day")
     for hour in (8.1, 12.1):

@@ -72,6 +72,7 @@ def test_the_overviews_agree_with_the_traffic(company, ann, seed):
     assert actual == expected
 
 
+@pytest.mark.long("monitoring")
 def test_a_file_without_a_writer_has_no_direction(company, ann):
     go_live(company, "clearing", build_document(build_contract("file", "alpha", "beta")))
     browser = sign_in(ann)
@@ -84,6 +85,7 @@ def test_a_file_without_a_writer_has_no_direction(company, ann):
         assert "Nothing that runs" not in page
 
 
+@pytest.mark.long("monitoring")
 def test_an_event_that_no_topic_carries_still_reaches_its_reader(company, ann):
     event = {"name": "paid", "envelope": "none", "published_by": "beta", "consumed_by": ["gamma"], "webhook": "POST /a"}
     topic = {"name": "orders", "producer": "alpha", "broker": "kafka", "consumer_groups": ["beta"]}
@@ -91,6 +93,7 @@ def test_an_event_that_no_topic_carries_still_reaches_its_reader(company, ann):
     assert {hit.system for hit in sign_in(ann).get("/systems/beta/down/").context["hits"]} == {"alpha", "gamma"}
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("protocol", ["other", "file", "amqp"])
 def test_the_diagram_names_the_middleware(company, ann, protocol):
     company.draft("first", document=build_document(build_contract(protocol, "alpha", "beta", through="hub")))
@@ -99,6 +102,7 @@ def test_the_diagram_names_the_middleware(company, ann, protocol):
     assert answer(ann).startswith("The integrations that name it aren't")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     "sections",
     [
@@ -142,6 +146,7 @@ def test_middleware_in_use_is_not_deleted(company, ada):
         removal.delete_system(System.objects.get(slug="hub"), by=ada)
 
 
+@pytest.mark.long("monitoring")
 def test_after_an_upgrade_the_reader_of_an_upload_is_hit_with_its_contracts_rto(company, ann):
     go_live(
         company, "first", build_document(build_contract("file", "alpha", "beta", written_by="consumer", rto="PT4H"))

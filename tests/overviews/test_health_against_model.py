@@ -302,7 +302,7 @@ def read_mark(page, broken, attention):
     return "attention" if select(page, attention) else "quiet"
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     "seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(3, 12))]
 )

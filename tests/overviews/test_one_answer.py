@@ -91,6 +91,7 @@ def running(ada, ann, zoe, mallory, monkeypatch):
     return Running(Company(ada, ann, zoe), mallory)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("protocol", "fields", "calls", "met"),
     [
@@ -141,6 +142,7 @@ def test_the_signed_level_counts_without_a_worker(running, signed, failures, sta
     assert is_possible(checks) == ("service_level" in running.list_met()) == (state == "quiet")
 
 
+@pytest.mark.long("monitoring")
 def test_alerts_and_overrides_show_without_a_worker_and_only_in_their_environment(running, oncall):
     running.release()
     patch = {"contracts": {CONTRACT: {"timeouts": {"connect_ms": 900}}}}
@@ -155,6 +157,7 @@ def test_alerts_and_overrides_show_without_a_worker_and_only_in_their_environmen
     assert running.read_all(has_worker=False) == "attention"
 
 
+@pytest.mark.long("monitoring")
 def test_the_answers_of_a_stopped_worker_are_not_known(running):
     running.release()
     running.report(1_000)
@@ -166,6 +169,7 @@ def test_the_answers_of_a_stopped_worker_are_not_known(running):
         assert "Not known: The worker hasn't checked" in running.read("/problems/")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("stage", ["loading", "judging"])
 def test_an_error_in_one_kind_of_one_record_stops_no_other(running, monkeypatch, stage):
     running.release()
@@ -214,6 +218,7 @@ def test_external_people_get_neither_internal_nor_foreign_conditions(running):
         assert ("A test fails" in running.read("/problems/")) == is_shown
 
 
+@pytest.mark.long("monitoring")
 def test_a_problem_belongs_to_the_teams_of_the_served_version_and_ends_with_it(running):
     running.release()
     running.report_test("failed")
@@ -224,6 +229,7 @@ def test_a_problem_belongs_to_the_teams_of_the_served_version_and_ends_with_it(r
     assert not StoredCondition.objects.exists()
 
 
+@pytest.mark.long("monitoring")
 def test_each_problem_of_a_row_names_its_production_environment(running):
     running.release()
     Environment.objects.update(is_production=True)
@@ -235,6 +241,7 @@ def test_each_problem_of_a_row_names_its_production_environment(running):
     assert "40 dead letters in dead in Staging Also: 3 dead letters in dead in Production" in running.read("/problems/")
 
 
+@pytest.mark.long("monitoring")
 def test_a_release_check_does_not_pass_on_what_cannot_be_read(running, ada):
     running.release()
     integration, production = running.integration, running.company.production
@@ -248,6 +255,7 @@ def test_a_release_check_does_not_pass_on_what_cannot_be_read(running, ada):
         assert [check.state for check in checks if check.name in ("alerts", "dead_letters")] == [state, state]
 
 
+@pytest.mark.long("monitoring")
 def test_telemetry_that_is_no_longer_read_is_a_problem_everywhere(running):
     running.release()
     place = {"integration": running.integration, "environment": running.company.production, "contract": CONTRACT}

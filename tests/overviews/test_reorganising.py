@@ -150,6 +150,7 @@ def test_a_preview_only_reads_and_does_not_grow_with_people(review, catalog, ada
         baker.make(Membership, team=catalog.teams["payments"], _quantity=10)
 
 
+@pytest.mark.long("authoring")
 def test_the_merged_teams_lead_finishes_an_open_review(review, ada, bea, zoe, sign):
     sign(review, "author", "consumer_lead", "platform", "approver")
     reorganise(ada, MERGE)
@@ -161,6 +162,7 @@ def test_the_merged_teams_lead_finishes_an_open_review(review, ada, bea, zoe, si
     assert Team.objects.get(slug="billing").list_signed_slugs(review.pk + 1) == ["billing"]
 
 
+@pytest.mark.long("authoring")
 def test_after_a_merger_of_both_sides_one_person_fills_one_role(review, ada, cora, paul, zoe):
     reorganise(ada, MERGE | {"target": "checkout"})
     reviews.sign(review, role="provider_lead", by=cora, password="cora", seen_hash=review.content_hash)
@@ -299,6 +301,7 @@ def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, si
     assert "It is not yet live in Production." in text(page)
 
 
+@pytest.mark.long("authoring")
 def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, bea):
     reorganise(ada, MERGE)
     browser = sign_in(ada)
@@ -314,6 +317,7 @@ def test_a_merged_team_receives_nothing_until_it_has_members_again(review, ada, 
     assert "preview" in browser.get("/reorganise/", move_back).context
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("cause", ["merger in 0.6.0", "no lead", "one lead for both sides", "signed in the other role"])
 def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, bea, cora, paul, zoe, cause):
     browser = sign_in(ada)
@@ -343,6 +347,7 @@ def test_the_task_and_its_advice_agree_with_the_review_page(review, ada, ann, be
         assert ("can't finish" in text(browser.get(page)).lower()) == is_still_stuck
 
 
+@pytest.mark.long("authoring")
 def test_the_search_finds_what_a_team_has_taken_over(approved, ada, bea, django_capture_on_commit_callbacks):
     browser = sign_in(ada)
     assert approved.name not in text(browser.get("/search/?q=team:billing"))

@@ -44,6 +44,7 @@ def test_the_filters_of_a_day_apply_to_each_version(company, ann):
     assert [flow["to"] for flow in flows] == ["beta"]
 
 
+@pytest.mark.long("monitoring")
 def test_planned_users_are_listed_apart_from_live_ones(company, ann):
     browser = sign_in(ann)
     assert "it can be switched off" in text(browser.get("/systems/gamma/"))
@@ -82,6 +83,7 @@ def test_retiring_names_the_live_parties(company, ann):
     assert "in Production: alpha calls beta" in page and "in Staging: alpha calls gamma" in page
 
 
+@pytest.mark.long("monitoring")
 def test_a_replaced_system_is_needed_while_its_url_is_served(company, ann, monkeypatch):
     browser, url = sign_in(ann), "https://payments.example.com/v1"
 

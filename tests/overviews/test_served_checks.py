@@ -71,7 +71,7 @@ def test_a_house_rule_binds_the_policy_of_an_environment(draft, ada):
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_rules_see_an_older_version_while_it_is_live(monkeypatch, company, ada):
     house_rules.save("no-beta", {"each": "contracts", "require": {"provider": {"none_of": ["beta"]}}}, by=ada)
     document = build_document(Design("delta", "beta", "internal"))
@@ -98,7 +98,7 @@ def test_rules_see_an_older_version_while_it_is_live(monkeypatch, company, ada):
     assert not read_rows(sign_in(ada).get("/problems/?source=tidy"), "unknown")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_an_approval_that_is_not_live_is_a_task(company, ann, zoe):
     notice = Notice.objects.filter(kind="revision.approved").latest("pk")
     assert notice.text.endswith("It is live in Staging. An approver has to promote it to Production.")
@@ -108,7 +108,7 @@ def test_an_approval_that_is_not_live_is_a_task(company, ann, zoe):
     assert "Not live in Production yet" not in text(sign_in(zoe).get("/"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_retirement_reaches_the_live_teams_and_shows_who_still_calls(company, ann):
     company.roll_out("first")
     company.approve("first", NEW)

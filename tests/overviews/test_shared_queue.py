@@ -19,7 +19,7 @@ from tests.on_call import ops_on_call as ops_on_call
 from tests.overviews.company import Company, Design, build_document
 from tests.registry.dead_letters.redrives import redriving
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 
 
 @pytest.fixture

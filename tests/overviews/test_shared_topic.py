@@ -9,6 +9,7 @@ from tests.overviews.company import Company, Design, build_document
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("broker", "systems"), [("kafka", {"alpha", "delta"}), ("other", {"alpha"})])
 def test_readers_in_other_records_are_hit(ada, ann, zoe, broker, systems):
     company = Company(ada, ann, zoe)

@@ -19,6 +19,7 @@ def open_live(installation, environment):
     return sign_in(installation.people["abe"]).get(f"{PAGES}/live/?environment={environment}")
 
 
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("minutes", [10, 90])
 def test_an_override_lasts_its_hour_or_says_why_not(judge, installation, minutes):
     judge.take("approve", design=SHORTER)
@@ -32,6 +33,7 @@ def test_an_override_lasts_its_hour_or_says_why_not(judge, installation, minutes
     assert warnings == ["override" not in installation.fetch("staging")] * 2 == [minutes < 60] * 2
 
 
+@pytest.mark.long("releases")
 def test_a_later_schedule_warns_the_owner_of_the_override(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("begin_override", "staging", values={"wait_ms": 3_000}, **OVERRIDE)
@@ -39,6 +41,7 @@ def test_a_later_schedule_warns_the_owner_of_the_override(judge, installation):
     assert Notice.objects.get(person__username="otto").title.startswith("Override will end early")
 
 
+@pytest.mark.long("releases")
 def test_a_rollback_names_what_others_keep_and_leads_there(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("publish", "staging", version=1, by="abe")
@@ -55,12 +58,14 @@ def test_a_rollback_names_what_others_keep_and_leads_there(judge, installation):
     assert installation.fetch("production")["revision"] == "1.1"
 
 
+@pytest.mark.long("releases")
 def test_an_automatic_rollback_tells_whose_override_the_version_had_replaced(judge):
     judge.take("begin_override", values={"retries": 0}, **OVERRIDE)
     judge.take("approve", design=FIRST_DESIGN | {"payments-api": {"retries": 0, "total_ms": 10_000}})
     assert judge.take("alert").reverted == {("local", "otto")}
 
 
+@pytest.mark.long("releases")
 def test_retiring_names_what_it_ends(judge, installation, ann):
     judge.take("approve", design=SHORTER)
     judge.take("schedule", "staging", version=1, minutes=90, by="abe")
@@ -71,6 +76,7 @@ def test_retiring_names_what_it_ends(judge, installation, ann):
     assert [sentence in page and sentence in warnings for sentence in sentences] == [True, True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leaves", [True, False])
 def test_an_external_approvers_work_needs_their_team(judge, installation, catalog, ada, leaves):
     judge.take("approve", design=SHORTER)

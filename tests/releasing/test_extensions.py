@@ -23,6 +23,7 @@ def list_reminded():
     return list(Notice.objects.filter(kind="override.ending").values_list("person__username", flat=True))
 
 
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("prefers_pages", [False, True])
 def test_extensions_outlast_eight_hours_without_a_gap(judge, installation, prefers_pages):
     first = begin(judge, 480)
@@ -38,6 +39,7 @@ def test_extensions_outlast_eight_hours_without_a_gap(judge, installation, prefe
     assert "override" not in installation.fetch("local")
 
 
+@pytest.mark.long("releases")
 def test_values_that_have_ended_do_not_return(judge, installation):
     first = begin(judge)
     judge.take("approve", design=FIRST_DESIGN | {"payments-api": {"retries": 2, "total_ms": 7_000}})
@@ -46,6 +48,7 @@ def test_values_that_have_ended_do_not_return(judge, installation):
     assert "Some of its values have ended" in installation.page
 
 
+@pytest.mark.long("releases")
 def test_the_other_forms_extend_if_no_value_changes(judge, installation):
     first = begin(judge, 30)
     installation.open("otto", "live/open-breaker", environment="local")(contract="payments-api", **REASON)
@@ -57,6 +60,7 @@ def test_the_other_forms_extend_if_no_value_changes(judge, installation):
     assert [(period.expires_at - installation.now) // timedelta(minutes=1) for period in chain] == [30, 60, 480]
 
 
+@pytest.mark.slow
 def test_refused_extensions_change_nothing(judge, installation):
     installation.read_plan("extend_override", "local")
     assert "ended" in installation.plan["objection"]
@@ -78,6 +82,7 @@ def test_refused_extensions_change_nothing(judge, installation):
     assert Override.objects.count() == 2
 
 
+@pytest.mark.slow
 def test_the_override_of_a_retired_integration_is_not_extended(judge, installation):
     first = begin(judge)
     judge.take("retire")
@@ -86,6 +91,7 @@ def test_the_override_of_a_retired_integration_is_not_extended(judge, installati
     assert "is retired, so" in text(page)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("minutes", "quiet_minutes"), [(60, 44), (15, 9)])
 def test_the_owner_is_reminded_once(judge, minutes, quiet_minutes):
     begin(judge, minutes)
@@ -105,6 +111,7 @@ def test_those_responsible_are_reminded_for_an_absent_owner(judge, ada, is_machi
     assert "ann" in list_reminded()
 
 
+@pytest.mark.slow
 def test_a_chain_has_one_review_by_someone_outside_it(judge, installation):
     first, people = begin(judge), installation.people
     judge.take("extend_override", minutes=120, by="olga")

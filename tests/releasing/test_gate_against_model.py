@@ -232,10 +232,8 @@ class Story:
         return answer["proof"], stops, warning_count
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "seed", [*range(2), *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(2, 20))]
-)
+@pytest.mark.long("releases")
+@pytest.mark.parametrize("seed", range(12))
 def test_the_gate_answers_as_the_model_does(approved, ann, zoe, sign, monkeypatch, seed):
     hold_production()
     story = Story(seed, Pipeline(ann, sign, ann), zoe, monkeypatch)

@@ -32,6 +32,7 @@ def check(installation, **query):
     return installation.clients["abe"].get(f"{API}/can-release", {"environment": "staging"} | query).json()
 
 
+@pytest.mark.long("releases")
 def test_an_override_keeps_what_fits_and_its_forced_breaker(judge, installation):
     override(judge, "staging", minutes=480, wait_ms=3_000, forced="open")
     override(judge, "staging", "refunds-api", by="olga", retries=0)
@@ -49,6 +50,7 @@ def test_an_override_keeps_what_fits_and_its_forced_breaker(judge, installation)
     assert installation.was_told("override", "staging", "olga")
 
 
+@pytest.mark.long("releases")
 def test_pages_open_while_an_override_has_lost_a_contract(judge, installation):
     override(judge, "local", retries=0)
     override(judge, "local", "refunds-api", forced="open")
@@ -60,6 +62,7 @@ def test_pages_open_while_an_override_has_lost_a_contract(judge, installation):
     assert "The override ended in Local" in read_page(installation, f"{PAGES}/changes/")
 
 
+@pytest.mark.slow
 def test_an_override_that_is_made_permanent_passes_the_check(judge, installation):
     override(judge, "staging", retries=0)
     assert not check(installation)["can_release"]
@@ -69,6 +72,7 @@ def test_an_override_that_is_made_permanent_passes_the_check(judge, installation
     assert judge.take("promote", "staging", version=1, by="abe").ended == {("override", "staging", "otto")}
 
 
+@pytest.mark.long("releases")
 def test_a_rollback_counts_everywhere(judge, installation):
     installation.prefers_pages = True
     judge.take("approve", design=SHORTER)
@@ -89,6 +93,7 @@ def test_a_rollback_counts_everywhere(judge, installation):
     assert "Release 1.1 in Staging" in installation.page and "went live in Local" not in installation.page
 
 
+@pytest.mark.long("releases")
 def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("promote", "staging", version=1, by="abe")
@@ -102,6 +107,7 @@ def test_roll_back_beside_a_rollout_stops_that_rollout(judge, installation):
     assert (Rollout.objects.get().state, installation.fetch("staging")["revision"]) == ("rolled_back", "1.1")
 
 
+@pytest.mark.long("releases")
 @pytest.mark.parametrize(
     ("values", "minutes", "version"),
     [
@@ -122,6 +128,7 @@ def test_automatic_rollback_counts_from_the_change_of_version(judge, values, min
     assert judge.model.read("local")["version"] == version
 
 
+@pytest.mark.long("releases")
 def test_a_passing_obstacle_is_a_warning_until_the_schedule_is_due(judge, installation):
     live = f"{PAGES}/live/?environment=staging"
     judge.take("approve", design=SHORTER)
@@ -138,6 +145,7 @@ def test_a_passing_obstacle_is_a_warning_until_the_schedule_is_due(judge, instal
     assert judge.take("wait", minutes=11).ended == {("schedule", "staging", "bea")}
 
 
+@pytest.mark.long("releases")
 def test_others_hear_of_the_schedule_of_a_leaver(judge):
     judge.take("approve", design=SHORTER)
     judge.take("schedule", "staging", version=1, minutes=3, by="bea")
@@ -148,6 +156,7 @@ def test_others_hear_of_the_schedule_of_a_leaver(judge):
     assert judge.take("retire").ended == {("schedule", "production", "abe")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names_plan", [True, False])
 def test_a_rollout_only_drops_a_contract_in_use_if_that_was_confirmed(judge, installation, names_plan):
     judge.take("approve", design=RENAMED)
@@ -160,6 +169,7 @@ def test_a_rollout_only_drops_a_contract_in_use_if_that_was_confirmed(judge, ins
     assert Rollout.objects.get().state == "completed"
 
 
+@pytest.mark.slow
 def test_a_rollout_is_rolled_back_if_a_dropped_contract_comes_into_use(judge, installation):
     judge.take("approve", design=RENAMED)
     InstanceReport.objects.all().delete()
@@ -172,6 +182,7 @@ def test_a_rollout_is_rolled_back_if_a_dropped_contract_comes_into_use(judge, in
     assert "drops payments-api" in Release.objects.filter(environment__slug="staging").latest("number").reason
 
 
+@pytest.mark.slow
 def test_a_program_undoes_no_rollback_unconfirmed(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("promote", "staging", version=1, by="abe")
@@ -194,6 +205,7 @@ def test_a_program_undoes_no_rollback_unconfirmed(judge, installation):
     assert judge.take("promote", "staging", version=1, by="abe").undone
 
 
+@pytest.mark.long("releases")
 def test_the_console_drops_no_contract_in_use_unconfirmed(installation):
     installation.submit(RENAMED)
     sign = installation.open("zoe", "review/sign/approver")
@@ -210,6 +222,7 @@ def test_the_console_drops_no_contract_in_use_unconfirmed(installation):
     assert installation.read("staging")["version"] == 0 and not ScheduledRelease.objects.exists()
 
 
+@pytest.mark.long("releases")
 def test_calls_of_a_dropped_contract_are_an_outage(judge, installation):
     judge.take("approve", design=RENAMED)
     for environment in ("staging", "production"):
@@ -230,6 +243,7 @@ def test_calls_of_a_dropped_contract_are_an_outage(judge, installation):
     assert "Roll back to 1.0" in page
 
 
+@pytest.mark.long("releases")
 def test_taking_a_rolled_back_renaming_back_is_released(judge):
     judge.take("approve", design=RENAMED)
     judge.take("roll_back", version=0, by="abe")
@@ -237,6 +251,7 @@ def test_taking_a_rolled_back_renaming_back_is_released(judge):
     assert not judge.take("approve", design=FIRST_DESIGN).undone
 
 
+@pytest.mark.long("releases")
 def test_a_page_only_acts_while_its_effect_is_the_same(judge, installation):
     judge.take("approve", design=SHORTER)
     promote = installation.open_release("staging", 1, "abe")
@@ -255,6 +270,7 @@ def test_a_page_only_acts_while_its_effect_is_the_same(judge, installation):
     assert promote().status_code == 302
 
 
+@pytest.mark.long("releases")
 def test_a_signature_does_not_release_where_its_page_did_not_say_so(installation):
     installation.submit(SHORTER)
     sign = installation.open("zoe", "review/sign/approver")
@@ -262,18 +278,21 @@ def test_a_signature_does_not_release_where_its_page_did_not_say_so(installation
     assert sign(password="zoe").status_code == 409
 
 
+@pytest.mark.long("releases")
 def test_a_signature_without_a_plan_is_refused_during_an_override(judge, installation):
     override(judge, "local", retries=0)
     installation.submit(SHORTER)
     assert "didn't show" in text(installation.open("zoe", "review/sign/approver")(password="zoe", forecast=""))
 
 
+@pytest.mark.slow
 def test_an_override_is_served_without_what_follows_if_both_are_too_large(installation, monkeypatch):
     monkeypatch.setattr(applying, "MAX_BODY_SIZE", len(Release.objects.latest("id").body) + 300)
     installation.begin_override("local", "payments-api", {"retries": 0}, 5, False, "otto")
     assert installation.fetch("local")["override"].keys() == {"id", "reason", "expires_at"}
 
 
+@pytest.mark.slow
 def test_the_api_names_what_is_wrong_with_a_question_for_a_plan(installation):
     def ask(query):
         return installation.clients["abe"].get(f"{API}/release-plan?environment=staging&{query}")
@@ -297,6 +316,7 @@ def test_the_api_names_what_is_wrong_with_a_question_for_a_plan(installation):
         assert objection in ask(query).json()["objection"]
 
 
+@pytest.mark.long("releases")
 def test_a_rollback_that_is_done_already_shows_no_end_of_the_override(judge, installation):
     number = installation.fetch("local")["release"]
     override(judge, "local", forced="open")
@@ -307,6 +327,7 @@ def test_a_rollback_that_is_done_already_shows_no_end_of_the_override(judge, ins
     assert "no longer forced" not in page
 
 
+@pytest.mark.long("releases")
 def test_a_promotion_that_names_its_version_takes_no_newer_one(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("approve", design=LONGER)
@@ -314,6 +335,7 @@ def test_a_promotion_that_names_its_version_takes_no_newer_one(judge, installati
     assert installation.read("staging")["version"] == 0
 
 
+@pytest.mark.long("releases")
 def test_a_schedule_runs_while_its_own_version_is_rolled_out(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("schedule", "staging", version=1, minutes=3, by="bea")
@@ -322,6 +344,7 @@ def test_a_schedule_runs_while_its_own_version_is_rolled_out(judge, installation
     assert installation.read("staging")["version"] == 1
 
 
+@pytest.mark.long("releases")
 def test_a_rollout_ends_when_its_values_leave_the_environment_before_in_two_steps(judge):
     for retries, total_ms in ((1, 10_000), (0, 10_000), (1, 7_000)):
         judge.take("approve", design=FIRST_DESIGN | {"payments-api": {"retries": retries, "total_ms": total_ms}})
@@ -330,6 +353,7 @@ def test_a_rollout_ends_when_its_values_leave_the_environment_before_in_two_step
     assert judge.take("roll_back", version=2, by="abe").ended == {("rollout", "staging", "bea")}
 
 
+@pytest.mark.long("releases")
 def test_an_extension_that_reaches_a_schedule_says_so(judge, installation):
     judge.take("approve", design=SHORTER)
     override(judge, "staging", minutes=30, wait_ms=3_000)
@@ -339,6 +363,7 @@ def test_an_extension_that_reaches_a_schedule_says_so(judge, installation):
     assert "unless a scheduled release ends it" in installation.page
 
 
+@pytest.mark.long("releases")
 def test_cancelling_names_the_schedule_that_depends_on_it(judge, installation):
     installation.prefers_api = True
     judge.take("approve", design=SHORTER)

@@ -98,6 +98,7 @@ def plan_step(model, action, name, arguments):
     return plan_release(state, step, to_time(model.now_s))
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 500), marks=pytest.mark.long("sweeps"))], ids=str)
 def test_each_plan_is_what_the_model_does(seeds):
     for seed in seeds:

@@ -15,6 +15,7 @@ SEEDS = [
 ]
 
 
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_what_is_shown_is_what_happens(judge, seed):
     random = Random(seed)

@@ -15,6 +15,7 @@ from registry.services.real_calls import list_effects
 from registry.services.traffic import load_traffic
 from tests.sdk.conftest import wait_until
 
+pytestmark = pytest.mark.long("sdks")
 CALLS = 16
 SLOW_S = 1.3
 NO_REJECTIONS = {"circuit_breaker": {"failure_percent": 95}, "rate_limit": {"burst_per_second": 100}}

@@ -122,6 +122,7 @@ def test_a_slow_start_still_gets_the_settings(java: list[str], tmp_path: Path) -
         assert run_command([*java, "Start.java", registry.url, TOKEN, INTEGRATION], tmp_path) == "1\n"
 
 
+@pytest.mark.long("sdks")
 def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:
     examples = find_example("try (Registry registry"), REST_CLIENT_BEAN
     (tmp_path / "Example.java").write_text(APPLICATION % examples)

@@ -39,16 +39,19 @@ def test_node_sdk_passes_every_case(monkeypatch: pytest.MonkeyPatch) -> None:
     assert list_problems(["node", str(SDK / "test" / "harness.js")], cases) == []
 
 
+@pytest.mark.long("sdks")
 def test_node_sdk_type_check_and_unit_tests_pass() -> None:
     assert "fail 0" in run_command(["npm", "test"], SDK)
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("suite", ["consumer", "loops"])
 def test_a_consumer_works_with_pools_and_clients_of_pg(db: None, suite: str) -> None:
     command = ["node", "--test", f"test/{suite}.postgres.js"]
     assert "fail 0" in run_command(command, SDK, CONTRACT_DATABASE_URL=owner_url())
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("source", [str(SDK), str(PROJECT)], ids=["its folder", "the root, as from git"])
 def test_the_first_example_runs_with_the_installed_package(source: str, tmp_path: Path) -> None:
     (tmp_path / "package.json").write_text("{}")

@@ -44,6 +44,7 @@ def run_lines(request, registry, tmp_path):
     return run
 
 
+@pytest.mark.long("sdks")
 def test_a_restart_without_the_registry_keeps_the_signed_settings(run_lines, registry, tmp_path):
     assert run_lines().stdout == "200\n"
     assert (tmp_path / CACHE).stat().st_mode & 0o777 == 0o700

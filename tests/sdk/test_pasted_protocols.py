@@ -59,7 +59,7 @@ def test_a_feed_pings_and_reconnects_until_a_close_code_stops_it(run_lines):
     assert codes == [1011]
 
 
-@pytest.mark.slow
+@pytest.mark.long("sdks")
 def test_only_a_stable_connection_starts_the_retries_anew(run_lines):
     """Two retries are signed. The fourth connection is the last stable one."""
     lifetimes_s = [STABLE_S + 0.5] * 4 + [0] * 10

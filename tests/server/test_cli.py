@@ -66,6 +66,7 @@ def run(site, tmp_path):
     return run_command
 
 
+@pytest.mark.long("servers")
 def test_the_wheel_has_every_file_below_one_name(site):
     def list_files(root):
         folders = (root / name for name in ("api", "console", "registry", "server", "static", "templates"))
@@ -76,6 +77,7 @@ def test_the_wheel_has_every_file_below_one_name(site):
     assert (site / "integration_registry_server/project/sdk/python/src/integration_registry/__init__.py").exists()
 
 
+@pytest.mark.long("servers")
 def test_the_installed_package_serves_the_whole_manual(run):
     urls = [files.find_url(path) for path in (*files.list_pages().values(), *files.list_attachments().values())]
     script = (
@@ -88,6 +90,7 @@ def test_the_installed_package_serves_the_whole_manual(run):
     assert "statuses {200}" in process.stdout, process.stderr[-2000:]
 
 
+@pytest.mark.long("servers")
 def test_the_installed_package_serves_the_same_sdks(run):
     packages = list_packages().values()
     script = (
@@ -101,11 +104,13 @@ def test_the_installed_package_serves_the_same_sdks(run):
         assert hashlib.sha256(package.build()).hexdigest() in process.stdout, process.stderr[-2000:]
 
 
+@pytest.mark.long("servers")
 def test_production_settings_pass_the_deployment_check(run):
     process = run("check", "--deploy", "--fail-level=WARNING")
     assert process.returncode == 0, process.stderr
 
 
+@pytest.mark.long("servers")
 def test_the_deployment_check_names_settings_that_cannot_work(run):
     process = run(
         "check", "--deploy", extra_settings="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null"
@@ -114,6 +119,7 @@ def test_the_deployment_check_names_settings_that_cannot_work(run):
     assert "The file with the secret for single sign-on is empty." in process.stderr
 
 
+@pytest.mark.long("servers")
 def test_the_bill_of_materials_names_versions_and_licences(run):
     components = {component["name"]: component for component in json.loads(run("sbom").stdout)["components"]}
     assert components["django"]["purl"] == f"pkg:pypi/django@{django.__version__}"

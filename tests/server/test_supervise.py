@@ -91,6 +91,7 @@ def test_the_answering_process_is_a_copy_of_the_supervisor(running: Registry) ->
     assert len(list_children(web, "registry-web")) == 1
 
 
+@pytest.mark.long("servers")
 def test_killed_processes_restart_and_committed_rows_survive(running: Registry) -> None:
     with closing(running.connect_database()) as database:
         database.execute("CREATE TABLE committed AS SELECT 42 AS answer")
@@ -127,6 +128,7 @@ def test_a_port_in_use_is_named_before_anything_starts(registry: Registry) -> No
     assert not (registry.state / "postgres").exists()
 
 
+@pytest.mark.long("servers")
 def test_an_invalid_variable_is_named_without_a_traceback(registry: Registry, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("BROKER_NETWORKS", "127.0.0.0/8")
 
@@ -136,6 +138,7 @@ def test_an_invalid_variable_is_named_without_a_traceback(registry: Registry, mo
     assert "Traceback" not in output
 
 
+@pytest.mark.long("servers")
 def test_kill_9_of_the_supervisor_leaves_no_process(running: Registry) -> None:
     assert len(running.list_processes()) >= 6
 
@@ -143,6 +146,7 @@ def test_kill_9_of_the_supervisor_leaves_no_process(running: Registry) -> None:
     assert wait_until(lambda: not running.list_processes()), running.list_processes()
 
 
+@pytest.mark.long("servers")
 def test_kill_9_leaves_no_process_without_kernel_support(
     shared_registry: Registry, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
@@ -158,6 +162,7 @@ def test_kill_9_leaves_no_process_without_kernel_support(
     assert wait_until(lambda: not shared_registry.list_processes()), shared_registry.list_processes()
 
 
+@pytest.mark.long("servers")
 def test_backup_of_a_stopped_registry_is_restored_into_a_new_folder(registry: Registry, tmp_path: Path) -> None:
     inherited = {name: value for name, value in os.environ.items() if name not in TEST_ONLY_VARIABLES}
 

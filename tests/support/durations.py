@@ -1,10 +1,12 @@
 """Durations of test functions, in `tests/support/durations.json`. `make test ARGS=--record-durations` updates the file.
 
-The slowest files start first, so that no worker is still busy with one at the end.
+The slowest files start first, so that no worker is still busy with one at the end. `make check` adds them up for each
+lane that has a budget.
 """
 
 import json
 from collections import defaultdict
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -14,8 +16,8 @@ from server.places import PROJECT
 FILE = Path(__file__).with_suffix(".json")
 LONG_S = 0.1
 """Tests that take at least this long are listed in the file."""
-USUAL_S = 0.04
-USUAL_S_BY_MARK = {"slow": 1.0, "programs": 8.0, "browser": 8.0, "faults": 8.0}
+USUAL_S = 0.03
+"""The mean of the others."""
 recorded: dict[str, list[float]] = defaultdict(list)
 
 
@@ -28,16 +30,20 @@ def function(nodeid):
     return nodeid.partition("[")[0]
 
 
+@cache
+def load_durations():
+    return json.loads(FILE.read_text())
+
+
 def estimate_seconds(test):
-    return max((USUAL_S_BY_MARK.get(mark.name, USUAL_S) for mark in test.iter_markers()), default=USUAL_S)
+    return load_durations().get(function(test.nodeid), USUAL_S)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    took = json.loads(FILE.read_text(encoding="utf-8"))
     by_file: dict[Path, float] = defaultdict(float)
     for item in items:
-        by_file[item.path] += took.get(function(item.nodeid)) or estimate_seconds(item)
+        by_file[item.path] += estimate_seconds(item)
     items.sort(key=lambda item: -by_file[item.path])
 
 
@@ -52,7 +58,7 @@ def pytest_sessionfinish(session):
     for nodeid, phases in recorded.items():
         cases[function(nodeid)].append(sum(phases))
     means = {name: round(sum(each) / len(each), 2) for name, each in cases.items()}
-    durations = merge_durations(json.loads(FILE.read_text(encoding="utf-8")), means)
+    durations = merge_durations(load_durations(), means)
     FILE.write_text(json.dumps(durations, indent=1) + "\n", encoding="utf-8")
 
 

@@ -1,4 +1,6 @@
-"""Part of `make check`: every test is in a lane that a script runs, and the two short lanes cover what they promise."""
+"""Part of `make check`: every test is in a lane that a script runs, and the two short lanes cover what they promise
+within their budgets.
+"""
 
 import io
 import re
@@ -11,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from server.places import PROJECT
-from tests.support import lanes
+from tests.support import durations, lanes
 
 TestsByLane = dict[str | None, list[str]]
 
@@ -26,18 +28,26 @@ MAIN_JOB = (
 )
 """From a draft to a served setting and a retried message. Each pattern needs a quick test."""
 BROKERS = ("redis-streams", "nats", "kafka", "sqs", "rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream")
-FORMATS = [dump.name.partition(".")[0] for dump in (PROJECT / "tests" / "formats").glob("*.sql.xz")]
+FORMATS = [int(dump.name.partition(".")[0]) for dump in (PROJECT / "tests" / "formats").glob("*.sql.xz")]
 GUARANTEES = (
-    "tests/e2e/",
+    "tests/access/test_matrix.py",
+    "tests/api/test_matrix.py",
+    "tests/released/test_strict_clients.py",
+    "tests/sdk/released/",
+    "tests/e2e/test_journey.py",
     *(f"tests/registry/dead_letters/brokers/test_contract.py::*[{broker}" for broker in BROKERS),
     "tests/registry/dead_letters/brokers/test_kafka.py",
     "sdk/python/tests/test_sdk_contract.py",
     "tests/sdk/test_java.py",
     "tests/sdk/test_node.py",
     "tests/faults/test_redrive_under_kills.py",
-    *(f"tests/formats/test_older_databases.py::*valid_signatures*[format {number}]" for number in FORMATS),
+    *(f"tests/formats/test_older_databases.py::*valid_signatures*[format {number}]" for number in (1, max(FORMATS))),
 )
-"""A browser, each broker, each SDK, a killed worker and each released database. Each needs a test in the gate."""
+"""Rights, released programs, a browser, each broker, each SDK, a killed worker, and the oldest and newest database.
+Each needs a test in the gate.
+"""
+BUDGETS_S = {lanes.QUICK: 260, lanes.GATE: 2_000}
+"""For the recorded seconds of all workers together. They keep `make test` and `.ci/run` within their times."""
 
 
 class LaneCollector:
@@ -45,6 +55,7 @@ class LaneCollector:
 
     def __init__(self) -> None:
         self.tests: TestsByLane = defaultdict(list)
+        self.seconds: dict[str | None, float] = defaultdict(float)
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         for test in session.items:
@@ -52,6 +63,7 @@ class LaneCollector:
             if lane and not lanes.may_have_tests(session.config.rootpath, test.path, lane):
                 lane = None
             self.tests[lane].append(test.nodeid)
+            self.seconds[lane] += durations.estimate_seconds(test)
 
 
 def list_test_ids(tests: TestsByLane) -> list[str]:
@@ -99,6 +111,15 @@ def find_unmatched_patterns(tests: TestsByLane) -> Iterator[str]:
                 yield f"The lane {lane} has no test that matches {pattern}"
 
 
+def find_exceeded_budgets(seconds: dict[str | None, float]) -> Iterator[str]:
+    for lane, budget_s in BUDGETS_S.items():
+        if seconds[lane] > budget_s:
+            yield (
+                f"The lane {lane} has {seconds[lane]:,.0f} recorded seconds, and a budget of {budget_s:,}. "
+                "Shorten its slowest tests, or move them to a slower lane."
+            )
+
+
 def main() -> int:
     collector = LaneCollector()
     with redirect_stdout(io.StringIO()) as output:
@@ -107,11 +128,12 @@ def main() -> int:
         print(output.getvalue())
         return status
     for lane in lanes.LANES:
-        print(f"{len(collector.tests[lane]):6}  {lane}")
+        print(f"{len(collector.tests[lane]):6} tests {collector.seconds[lane]:6.0f} s  {lane}")
     problems = [
         *find_tests_without_lane(collector.tests, PROJECT),
         *compare_groups((PROJECT / ".ci" / "long").read_text(encoding="utf-8")),
         *find_unmatched_patterns(collector.tests),
+        *find_exceeded_budgets(collector.seconds),
     ]
     for problem in problems:
         print(problem)

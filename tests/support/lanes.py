@@ -3,7 +3,7 @@
 Only a test's marks and its folder decide. The first rule that applies wins:
 
 1. A test with the mark `long("GROUP")`, or in one of `LONG_FOLDERS`, is in that group.
-2. A test with one of `SLOW_MARKS`, or in one of `SLOW_FOLDERS`, is in the gate.
+2. A test with the mark `slow`, with generated examples or with other programs is in the gate.
 3. A test with the mark `quick`, or in one of `QUICK_FOLDERS`, is quick.
 4. Every other test is in the gate.
 """
@@ -16,7 +16,10 @@ import pytest
 QUICK = "quick"
 GATE = "gate"
 REFUSALS = "refusals"
+FEATURE_GROUPS = ("authoring", "dead_letters", "document", "importing", "monitoring", "releases", "review")
+"""The slower tests of each feature. Like those of the gate, most of them run in pytest's own process."""
 LONG_GROUPS = (
+    *FEATURE_GROUPS,
     "accessibility",
     "brokers",
     "browser",
@@ -44,12 +47,12 @@ LONG_FOLDERS = {
     "tests/planted/": "kills",
     "tests/refusals/": REFUSALS,
     "tests/sdk/hosts/": "hosts",
-    "tests/sdk/released/": "released",
     "tests/server/demo/": "servers",
 }
-SLOW_MARKS = {"slow", "programs", "browser", "brokers", "faults", "hypothesis"}
+SLOW_MARKS = {"slow", "hypothesis"}
 """Hypothesis adds its mark to every test with generated examples."""
-SLOW_FOLDERS = (
+PROGRAM_MARKS = {"programs", "browser", "brokers", "faults"}
+PROGRAM_FOLDERS = (
     "sdk/python/tests/",
     "tests/e2e/",
     "tests/faults/",
@@ -74,7 +77,7 @@ QUICK_FOLDERS = (
     "tests/registry/support/",
     "tests/registry/telemetry/",
 )
-REFUSAL_FILES = (Path(__file__).parents[1] / "refusals" / "gate_files.txt").read_text("utf-8").split()
+REFUSAL_FILES = (Path(__file__).parents[1] / "refusals" / "files_with_programs.txt").read_text("utf-8").split()
 
 
 def find_lane(test: pytest.Item) -> str | None:
@@ -83,7 +86,7 @@ def find_lane(test: pytest.Item) -> str | None:
         return next((group for group in LONG_GROUPS if mark.args == (group,)), None)
     if group := find_group_of_folder(test.nodeid):
         return group
-    if is_slow(test):
+    if has_mark(test, SLOW_MARKS) or starts_programs(test):
         return GATE
     if test.get_closest_marker(QUICK) or test.nodeid.startswith(QUICK_FOLDERS):
         return QUICK
@@ -97,8 +100,12 @@ def find_group_of_folder(path: str) -> str | None:
     return None
 
 
-def is_slow(test: pytest.Item) -> bool:
-    return test.nodeid.startswith(SLOW_FOLDERS) or any(mark.name in SLOW_MARKS for mark in test.iter_markers())
+def has_mark(test: pytest.Item, names: set[str]) -> bool:
+    return any(mark.name in names for mark in test.iter_markers())
+
+
+def starts_programs(test: pytest.Item) -> bool:
+    return test.nodeid.startswith(PROGRAM_FOLDERS) or has_mark(test, PROGRAM_MARKS)
 
 
 def select_tests(tests: list[pytest.Item], lane: str) -> list[pytest.Item]:
@@ -110,12 +117,15 @@ def select_tests(tests: list[pytest.Item], lane: str) -> list[pytest.Item]:
 def runs_with_refusals(test: pytest.Item) -> bool:
     """Whether the group `refusals` runs this test.
 
-    To reach every refusal, the group repeats the ordinary tests, but slow ones only if they are in `REFUSAL_FILES`.
+    To reach every refusal, the group repeats the ordinary tests, but those that start other programs only if
+    they are in `REFUSAL_FILES`.
     """
     lane = find_lane(test)
-    if lane == GATE and is_slow(test):
+    if lane not in (QUICK, GATE, *FEATURE_GROUPS):
+        return lane == REFUSALS
+    if starts_programs(test):
         return test.nodeid.partition("::")[0] in REFUSAL_FILES and not test.get_closest_marker("brokers")
-    return lane in (QUICK, GATE, REFUSALS)
+    return True
 
 
 @cache

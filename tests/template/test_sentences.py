@@ -126,6 +126,7 @@ def change(document, chance):
     return change(document, chance) if errors or changed == document else changed
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(2, 9))]
 )
@@ -156,6 +157,7 @@ def test_each_page_names_the_statuses_that_are_really_retried(company, provider,
         before = after
 
 
+@pytest.mark.long("document")
 def test_a_limit_that_is_not_shared_says_that_each_start_has_it_in_full(company, provider):
     browser, document = sign_in(company.ann), fill_template()
     go_live(company, "payments", document)
@@ -191,6 +193,7 @@ def test_an_override_of_the_list_alone_is_refused_if_the_table_undoes_it(company
     assert not Override.objects.exists()
 
 
+@pytest.mark.long("document")
 def test_an_override_says_what_it_really_retries(company, oncall, provider):
     fields = {"retry.retry_on_statuses": "503", "reason": "Overloaded", "minutes": "30"}
     response = remove_429_and_500(company, oncall, "live/override/", **fields)
@@ -201,6 +204,7 @@ def test_an_override_says_what_it_really_retries(company, oncall, provider):
     assert read_statuses("On statuses ", page) == retried
 
 
+@pytest.mark.long("document")
 def test_a_quick_change_offers_to_change_the_table_too(company):
     response = remove_429_and_500(company, company.ann, "live/change/", preview="1")
     assert "The error table still retries 429 and 500" in text(response)
@@ -211,6 +215,7 @@ def test_a_quick_change_offers_to_change_the_table_too(company):
     assert 'name="follow_list" value="1"' in response.text
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("listed", [[502, 503], [404, 429, 500], [429, 503]])
 def test_the_editor_changes_the_table_so_that_the_list_is_true(company, provider, listed):
     document, browser = fill_template(), sign_in(company.ann)

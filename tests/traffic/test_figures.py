@@ -35,6 +35,7 @@ def judge_every_minute(judge, url, person):
     print(f"{len(judge.deviations)} figures: shares within {points:.1f} points, counts within {percent:.1f} %")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 @SERVERS
 def test_each_kind_of_failure_in_the_stored_recording(build_judge, run_server, ann, tmp_path):

@@ -13,7 +13,7 @@ OUTAGE = range(400, 800)
 """Each instance calls once a second, and the calls in these seconds fail."""
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("offsets_s", [(0,), (29,), (3, 14, 25)])
 def test_reports_every_30_seconds(approved, catalog, monkeypatch, offsets_s):
     start = timezone.now().replace(second=0, microsecond=0) - timedelta(minutes=30)

@@ -55,7 +55,7 @@ def test_a_row_that_has_it_is_listed_and_saved_unchanged(stored_earlier, ada):
     assert "northwind" not in client.get("/trail/").text.lower()
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_no_page_breaks_on_a_slug_that_has_it(stored_earlier, ada):
     client = sign_in(ada)
     urls = [route for route in company.iter_routes() if "<" not in route and not route.startswith("/api/schema")]

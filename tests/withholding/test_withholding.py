@@ -129,7 +129,7 @@ def test_no_route_shows_it_to_any_role(withheld, cora, kind):
     assert len(marked_urls) > 20
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_an_administrator_searches_withholds_and_reverses(corrected, ada, mallory):
     client, old_version = sign_in(ada), f"{BASE}/design/?revision=1.0"
     preview = text(client.post("/withheld/search/", {"text": NAME}))
@@ -145,7 +145,7 @@ def test_an_administrator_searches_withholds_and_reverses(corrected, ada, mallor
     assert NAME in text(sign_in(mallory).get(old_version))
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_what_can_be_corrected_is_corrected_first(approved, ada, ann):
     for current_text in (approved.purpose, approved.name, ann.name, "approved", "revision.submitted"):
         with pytest.raises(Conflict, match="Nothing was withheld"):
@@ -154,6 +154,7 @@ def test_what_can_be_corrected_is_corrected_first(approved, ada, ann):
         acts.preview(NAME, by=ann)
 
 
+@pytest.mark.long("document")
 def test_a_token_reads_a_valid_record_that_cannot_be_saved_back(withheld, ann, ada):
     client = Client(headers={"Authorization": f"Bearer {tokens.issue_personal(name='ci', person=ann, by=ann)[1]}"})
     response = client.get(f"/api/v1{BASE}/revisions/1.0")
@@ -165,14 +166,14 @@ def test_a_token_reads_a_valid_record_that_cannot_be_saved_back(withheld, ann, a
         revisions.save(draft, response.json(), by=ann, if_match=draft.etag)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_refused_restore_shows_nothing_in_its_comparison(withheld, ann):
     page = sign_in(ann).post(f"{BASE}/restore/?from=1.0", {"section": "overview"})
     assert "contains text that was withheld" in text(page)
     assert WORD not in read_answer(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_draft_goes_on_and_its_history_is_masked(draft, ann, ada):
     window = Window(sign_in(ann))
     for typed in (NAME[:-1], NAME, "Nobody"):
@@ -211,14 +212,14 @@ def test_only_an_auditor_opens_the_original_and_that_is_logged(withheld, audrey,
     assert WORD in answer and HOST not in answer
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_signatures_and_the_log_verify(withheld, mallory):
     client = sign_in(mallory)
     assert client.get(f"/api/v1/verify/{Review.objects.earliest('pk').content_hash}").json()["genuine"]
     assert "The hashes show no change" in text(client.get(f"/trail/verify/?chain={SLUG}"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_roll_back_warns_and_serves_the_original(withheld, zoe, ada):
     environment = Environment.objects.get(slug="production")
     number = Integration.objects.get().releases.filter(environment=environment).earliest("number").number
@@ -232,7 +233,7 @@ def test_a_roll_back_warns_and_serves_the_original(withheld, zoe, ada):
     assert HOST in settings.text and "withheld" not in settings.text
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_waiting_mails_are_masked(withheld):
     OutboxMessage.objects.update(next_attempt_at=timezone.now(), attempts=1)
     outbox.deliver()
@@ -240,7 +241,7 @@ def test_waiting_mails_are_masked(withheld):
     assert REASON in bodies and WORD not in bodies.lower()
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_evidence_names_what_it_cannot_prove(withheld, mallory, tmp_path, capsys):
     response = sign_in(mallory).get(f"{BASE}/evidence/?review={Review.objects.earliest('pk').pk}")
     assert WORD not in read_answer(response)
@@ -266,7 +267,7 @@ def test_usual_escapes_are_recognized(secret, encode):
     assert masked["example"].strip('"') == "(withheld-text-7 by Ada - Why not)"
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_roll_back_of_a_change_set_warns(withheld, ann, zoe):
     review = Review.objects.latest("pk")
     change_set = baker.make(ChangeSet, title="Correct", created_by=ann, author=ann, submitted_at=timezone.now())
@@ -282,7 +283,7 @@ def test_typographic_signs_are_recognized(encode):
     assert WithheldText(typographic).is_in(encode(plain))
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_streamed_export_is_masked(withheld, ada):
     response = sign_in(ada).get("/trail/export.json")
     answer = read_answer(response)

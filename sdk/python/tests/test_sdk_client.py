@@ -74,6 +74,7 @@ def test_read_timeout_is_retried(call: Call, make_integration: Obeying, provider
     assert len(provider.seen) == 2
 
 
+@pytest.mark.long("sdks")
 def test_a_body_that_drips_ends_with_the_attempt(call: Call, make_integration: Obeying, provider: Provider) -> None:
     integration = make_integration(retry={"max_retries": 1, "attempt_timeout_ms": 600}, timeouts={"read_ms": 500})
     provider.default_reply = Reply(drip_s=0.05, body=b"x" * 100)
@@ -100,6 +101,7 @@ def test_total_time_ends_all_attempts(call: Call, make_integration: Obeying, pro
     assert "stopped by: time" in str(caught.value.__notes__)
 
 
+@pytest.mark.long("sdks")
 def test_a_streamed_body_ends_with_the_total_time(make_integration: Obeying, provider: Provider) -> None:
     integration = make_integration(timeouts={"total_ms": 800})
     provider.default_reply = Reply(drip_s=0.05, body=b"x" * 100)

@@ -89,6 +89,7 @@ def list_differences(clients, settings):
     return "\n".join(differences)
 
 
+@pytest.mark.long("sdks")
 def test_a_total_and_a_forbidden_repeat_hold_for_configured_clients():
     differences = list_differences(CLIENTS, ["a short total", "never repeat"])
     assert not differences, differences

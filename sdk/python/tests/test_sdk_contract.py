@@ -37,11 +37,13 @@ def test_the_python_sdk_passes_every_case() -> None:
     assert len(results) > 50
 
 
+@pytest.mark.long("sdks")
 def test_async_client_passes_the_call_cases() -> None:
     results = run(build_command("python"), CALL_CASES, {"face": "async"}, jobs=8)
     assert [(outcome.case.name, outcome.problem) for outcome in results if outcome.problem] == []
 
 
+@pytest.mark.long("sdks")
 def test_sdk_that_ignores_its_settings_fails_the_suite() -> None:
     calls = ("forced open and", "retries as often", "breaker opens", "full limit", "one key", "after is waited")
     cases = [case for case in CASES if any(words in case.name for words in calls)]

@@ -242,6 +242,7 @@ def test_hint_for_the_current_release_causes_no_request(registry: Registry, conn
     assert len(registry.asked) == before and integration.settings.release == 1
 
 
+@pytest.mark.long("sdks")
 def test_resumed_stream_announces_changes_without_extra_requests(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     integration = connect().integration(INTEGRATION)

@@ -53,6 +53,7 @@ os._exit(0)
 """
 
 
+@pytest.mark.long("sdks")
 def test_each_forked_process_follows_the_settings(registry: Registry, provider: Provider) -> None:
     registry.publish(1, endpoint=f"{provider.url}/first")
     source = Path(sys.modules["integration_registry"].__file__ or "").parents[1]

@@ -80,6 +80,7 @@ def test_requests_get_the_examples_of_the_record(provider: MockProvider) -> None
     ]
 
 
+@pytest.mark.long("sdks")
 def test_each_error_scenario_is_handled_as_the_settings_say(
     provider: MockProvider, make_integration: Callable[..., Integration]
 ) -> None:
@@ -131,6 +132,7 @@ def test_unplayable_scenario_or_contract_is_reported(provider: MockProvider) -> 
         MockProvider({"contracts": []})
 
 
+@pytest.mark.long("sdks")
 def test_programs_in_other_languages_choose_a_scenario_over_http(tmp_path: Path) -> None:
     file = tmp_path / "record.json"
     file.write_text(json.dumps(RECORD))

@@ -193,6 +193,7 @@ def application(environ, start_response):
 """
 
 
+@pytest.mark.long("sdks")
 def test_all_workers_of_gunicorn_obey_a_new_release_within_two_seconds(registry, provider, tmp_path):
     def collect_workers(path):
         """Call until both workers have used the path, and return how long that took."""

@@ -24,6 +24,7 @@ from integration_registry.for_requests import LiveSession
 from requests.auth import HTTPDigestAuth
 from sdk_contract.serving import Serving
 
+pytestmark = pytest.mark.long("sdks")
 BYTES = bytes(range(256)) * 100
 SHORT_S = 0.5
 LONG_S = 2

@@ -103,6 +103,7 @@ def test_a_full_disk_leaves_the_old_file_as_it_was(tmp_path: Path, monkeypatch: 
     assert not list(tmp_path.glob(".*.tmp"))
 
 
+@pytest.mark.long("sdks")
 def test_file_survives_a_kill_during_a_write(tmp_path: Path) -> None:
     """Kills a process that only writes, again and again. After each kill the file is complete and its signature is
     valid.

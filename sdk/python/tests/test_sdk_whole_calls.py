@@ -177,6 +177,7 @@ def test_the_own_timeout_that_ended_a_call_is_named(sign, provider, fetch, reply
     check_report(integration, calls=2, failures=1, ended=(1, 1), own_timeouts=1, own_timeout_ms=100)
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize(("last_reply", "failures"), [(Reply(after_s=3), 1), (Reply(), 0)], ids=["total", "rescued"])
 def test_an_own_timeout_of_an_earlier_attempt_counts_if_the_call_fails(sign, provider, fetch, last_reply, failures):
     retry = {"max_retries": 1, "delays_ms": [0], "retry_on_network_errors": True}

@@ -52,7 +52,7 @@ def edit(old, new):
     return before[: before.index(old)].count("\n") + 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_ci_examples_submit_a_change_once(run):
     edit("parties:", "# ours\nparties:")
     run("pull --records --to integrations")
@@ -153,7 +153,7 @@ def test_a_colleagues_broken_draft_does_not_block_the_plan(run, approved, collea
     assert "0 to change, 1 unchanged, 0 blocked" in run("apply integrations --yes -m Faster")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_draft_from_a_colleagues_file_is_theirs(run, ann, colleague, monkeypatch):
     own_token = os.environ["REGISTRY_TOKEN"]
     monkeypatch.setenv("REGISTRY_TOKEN", tokens.issue_personal(name="ci", person=colleague, by=colleague)[1])
@@ -239,7 +239,7 @@ def approve_in_console(author, sign, address, new_value):
 CONNECT = "contracts.0.policy.timeouts.connect_ms"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_file_never_undoes_what_was_approved_elsewhere(run, ann, sign):
     for old, new in (("500", "400"), ("400", "300")):
         edit(f"connect_ms: {old}", f"connect_ms: {new}")

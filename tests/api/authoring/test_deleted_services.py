@@ -53,6 +53,7 @@ def list_names(update):
     return [description["name"] for description in update["items"]]
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("archive", [None, "api"])
 @pytest.mark.parametrize(
     ("service", "package", "subject"),
@@ -78,6 +79,7 @@ def test_second_service_of_a_folder_is_matched_too(sync, approve):
     assert any("/lift.v1.Lifts/Open" in change for change in update["breaking_changes"])
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("first_name", "second_name"), [("api", "api"), ("", ""), ("", "api"), ("v1.zip", "v2.zip")])
 def test_deleted_file_is_breaking_until_it_returns(sync, approve, first_name, second_name):
     sync(GATES | LIFTS, first_name)
@@ -90,6 +92,7 @@ def test_deleted_file_is_breaking_until_it_returns(sync, approve, first_name, se
     assert sync(GATES | LIFTS, second_name)["breaking_changes"] == []
 
 
+@pytest.mark.long("authoring")
 def test_file_that_returns_gets_its_approved_settings_back(sync, approve, ann):
     sync(GATES | LIFTS, "api")
     draft = Revision.objects.get()
@@ -104,6 +107,7 @@ def test_file_that_returns_gets_its_approved_settings_back(sync, approve, ann):
     assert next_draft.record.contracts == in_force.record.contracts
 
 
+@pytest.mark.long("authoring")
 def test_deleted_file_that_an_earlier_release_stored_is_breaking(sync, approve, without_triggers):
     sync(GATES | LIFTS, "api")
     without_triggers("UPDATE registry_description SET options = options - 'archive'")
@@ -119,6 +123,7 @@ def test_service_that_is_renamed_with_its_file_is_breaking(sync, approve):
     assert "gates" in " ".join(update["breaking_changes"])
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("archive", "query"), [(None, ""), ("other", ""), ("api", "main=lifts.proto")])
 def test_other_files_and_folders_remove_nothing(sync, approve, archive, query):
     sync(GATES, "api")

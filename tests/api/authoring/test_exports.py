@@ -15,7 +15,7 @@ def api(client, ann):
     return client
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_an_unchanged_version_has_the_same_bytes(approved, api):
     first = api.get(f"{URL}/all.zip", headers={"Accept": "application/zip"})
     assert first["Content-Type"] == "application/zip"

@@ -86,6 +86,7 @@ def test_the_console_and_the_api_give_the_same_record(ann, catalog, client_for, 
         assert set(list_questions(converted)).isdisjoint(questions)
 
 
+@pytest.mark.long("importing")
 @pytest.mark.quick
 def test_a_program_gets_no_value_that_the_file_does_not_state(ann, catalog, client_for):
     response = convert(client_for(ann), "bookings.json", FILES["bookings.json"], [])

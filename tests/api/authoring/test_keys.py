@@ -128,7 +128,7 @@ def test_a_record_with_a_key_is_refused_everywhere(draft, ann, client_for):
     assert not Review.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_lint_finds_the_key_of_each_issuer_in_a_description(draft, ann, client_for):
     client, keys = client_for(ann), make_keys()
     warning = [("secret-in-description", "warning")]

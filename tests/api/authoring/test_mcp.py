@@ -39,7 +39,7 @@ def connect(server):
         yield Agent(portal, client)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_agent_finds_checks_and_saves_a_draft_through_the_command(live_server, approved, ann):
     environment = {
         "REGISTRY_URL": live_server.url,

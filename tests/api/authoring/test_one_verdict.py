@@ -46,6 +46,7 @@ def post(client, command, request):
     return response.json()["items"][0]
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("pair", list(list_cases()))
 def test_plan_sync_and_review_agree(pair, integration, ann, sign, client_for, monkeypatch):
     # The findings of an imported contract are not the subject here.

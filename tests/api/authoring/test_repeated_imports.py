@@ -126,7 +126,7 @@ def sync(client, content, query=""):
     return response.json()
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("way", ["console", "sync"])
 @pytest.mark.parametrize(
     "seed", [*range(3), *(pytest.param(n, marks=pytest.mark.long("sweeps")) for n in range(3, 25))]

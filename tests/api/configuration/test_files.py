@@ -60,7 +60,7 @@ def test_the_sdk_knows_every_list_and_none_is_a_section_of_records():
     assert not files.LISTS & set(SECTIONS)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_folder_is_planned_applied_once_and_pulled_back(run):
     events = Event.objects.count()
     plan = run("plan company")
@@ -90,7 +90,7 @@ def test_a_folder_is_planned_applied_once_and_pulled_back(run):
     assert "Nothing was written" in run("pull --configuration --to company", 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_mistake_in_one_file_is_named_and_nothing_of_the_folder_is_saved(run):
     Path("company/more.yaml").write_text("systems:\n  - slug: crm\n    name: CRM\n    team: sales\n")
     line = "company/more.yaml:4: error: systems[crm].team: there is no team 'sales'. Correct the name, or add the team."

@@ -102,6 +102,7 @@ def test_letters_are_paged_and_filtered(source: DeadLetterSource, client_for: Cl
     assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "state")
 
 
+@pytest.mark.slow
 def test_letters_are_filtered_by_each_attribute(
     approved: Integration, source: DeadLetterSource, client_for: ClientFactory, ann: Person
 ) -> None:
@@ -126,6 +127,7 @@ def test_letters_are_filtered_by_each_attribute(
     assert [row["id"] for row in client.get(next_url).json()["items"]] == [target.pk]
 
 
+@pytest.mark.slow
 def test_invalid_letter_filters_are_refused_by_name(
     source: DeadLetterSource, client_for: ClientFactory, ann: Person
 ) -> None:
@@ -183,7 +185,7 @@ def served(source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> DeadLet
     return source
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_accepts_every_letter_list_filter(
     served: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
@@ -225,6 +227,7 @@ def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, o
     assert Selector.read(selector.to_json()) == selector
 
 
+@pytest.mark.slow
 def test_redrive_list_query_count_is_constant(
     source: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:

@@ -40,6 +40,7 @@ def mask_varying(answer):
     return VARYING.sub("…", json.dumps(answer | {"body": body}, indent=1, sort_keys=True))
 
 
+@pytest.mark.long("authoring")
 def test_each_example_gets_its_answer(nginx_url, front, token, ann, cora, zoe, oncall, ada, sign):
     people = {"architect": ann, "team lead": cora, "approver": zoe, "person on call": oncall, "administrator": ada}
     people["auditor"] = create_person("audrey", "Audrey Okafor", group="auditors")

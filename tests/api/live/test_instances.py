@@ -27,6 +27,7 @@ def build_report(**told: Any) -> dict[str, Any]:
     } | told
 
 
+@pytest.mark.long("releases")
 def test_report_is_stored_and_returns_the_reporting_interval(approved: Integration, service: CheckedClient) -> None:
     integration_report = {
         "release": 1,

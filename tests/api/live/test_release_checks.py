@@ -54,6 +54,7 @@ def ask(ann: Person, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixt
     return run_command
 
 
+@pytest.mark.slow
 def test_the_newest_version_is_checked_unless_another_is_named(
     approved: Integration, client_for: ClientFactory, ann: Person
 ) -> None:
@@ -77,6 +78,7 @@ def test_the_number_of_queries_is_fixed(approved: Integration, client_for: Clien
         assert client.get(f"{DETAIL}/can-retire").json()["can_retire"] is True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("failures", [0, 26])
 def test_failing_calls_in_the_previous_environment_stop_the_release(approved, catalog, ada, zoe, ask, failures):
     entries.save_environment(slug="later", name="Later", promoted_from=catalog.environments["staging"], by=ada)
@@ -90,6 +92,7 @@ def test_failing_calls_in_the_previous_environment_stop_the_release(approved, ca
     assert (reason in output, reason in page) == (bool(failures), bool(failures))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("works_in_staging", [True, False])
 def test_an_outage_only_warns_if_the_next_version_is_seen_to_work(approved, ann, zoe, sign, ask, works_in_staging):
     hold_production()
@@ -113,6 +116,7 @@ def get_release_number(integration, environment):
     return integration.releases.filter(environment__slug=environment).latest("number").number
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("receiver", "minutes_ago", "environment", "warns"),
     [
@@ -144,6 +148,7 @@ def test_a_receiver_without_its_secret_gives_a_warning(
     assert (code, [line for line in errors.splitlines() if "secret" in line]) == (0, [warning] if warns else [])
 
 
+@pytest.mark.slow
 def test_command_exit_code_reflects_the_check_result(approved: Integration, ann: Person, ask: RunCommand) -> None:
     code, out, err = ask("can-release", "orders-to-payments", "--to", "production")
     assert (code, out.splitlines()[-1], err) == (0, "yes", "")

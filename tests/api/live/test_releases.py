@@ -22,6 +22,7 @@ def send(client: Any, address: str, body: Any) -> Any:
     return client.post(f"{DETAIL}/{address}", body, content_type="application/json")
 
 
+@pytest.mark.slow
 def test_an_expiry_is_credited_to_no_person(approved, catalog, client_for, oncall):
     override = overrides.begin(approved, catalog.environments["production"], patch=PATCH, reason="Slow", by=oncall)
     overrides.expire_due(at=override.expires_at)
@@ -34,6 +35,7 @@ def test_an_expiry_is_credited_to_no_person(approved, catalog, client_for, oncal
     assert listed[0] in [line["release"] for line in client.get(f"{DETAIL}/board").json()["environments"]]
 
 
+@pytest.mark.long("releases")
 def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFactory, zoe: Person) -> None:
     client = client_for(zoe)
     page = client.get(f"{DETAIL}/releases?environment=staging&size=1").json()
@@ -57,6 +59,7 @@ def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFac
     assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "environment")
 
 
+@pytest.mark.long("releases")
 def test_release_is_promoted_from_another_environment(
     second: None, client_for: ClientFactory, zoe: Person, ada: Person
 ) -> None:
@@ -68,6 +71,7 @@ def test_release_is_promoted_from_another_environment(
     assert (again.status_code, again.json()["detail"]) == (409, "1.1 is already live in Later.")
 
 
+@pytest.mark.slow
 def test_override_is_started_served_and_ended(
     approved: Integration, client_for: ClientFactory, oncall: Person, ann: Person, issue_service_token: TokenFactory
 ) -> None:

@@ -18,6 +18,7 @@ def begin_override(catalog, oncall):
     )
 
 
+@pytest.mark.slow
 def test_people_read_what_services_get(approved, begin_override, issue_service_token, client_for, mallory, oncall):
     override, client = begin_override(approved), client_for(mallory)
     [integration] = client.get(f"{SERVED}?team=payments&team=platform").json()["items"]
@@ -40,7 +41,7 @@ def test_a_misspelt_name_is_refused(client_for, ann, name):
     assert (error["pointer"], error["detail"]) == (name, "'paymnets' is unknown")
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_queries_do_not_grow_with_the_integrations(begin_override, sign, client_for, ann):
     limit = QueryLimit(8)
     for count in range(1, 4):

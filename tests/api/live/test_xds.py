@@ -164,6 +164,7 @@ def test_real_envoy_applies_clusters_and_routes(
     assert set(InstanceReport.objects.values_list("refused_number", flat=True)) == {None}
 
 
+@pytest.mark.long("releases")
 @pytest.mark.programs
 def test_real_envoy_refusal_is_recorded(
     transactional_db: None,

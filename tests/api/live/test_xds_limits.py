@@ -27,6 +27,7 @@ def design_document() -> dict[str, Any]:
     return document
 
 
+@pytest.mark.long("releases")
 def test_calls_above_the_limit_are_refused(
     transactional_db: None, live_server: Any, approved: Integration, issue_service_token: TokenFactory, tmp_path: Path
 ) -> None:

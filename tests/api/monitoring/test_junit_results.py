@@ -49,6 +49,7 @@ def run(approved, client_for, ann, monkeypatch, tmp_path):
     return lambda command, *options: main([command, approved.slug, "--url", "http://testserver", *options])
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_the_file_of_a_real_run_is_reported(run, tmp_path, capsys):
     (tmp_path / "test_shop.py").write_text(SUITE)

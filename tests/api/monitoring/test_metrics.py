@@ -175,7 +175,7 @@ def test_request_metrics_are_served_while_the_database_is_down(
     assert "registry_database_up 0.0" in text.splitlines()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
     script = "from api.monitoring.request_metrics import SETTINGS; SETTINGS.labels('sent').inc(2)"
     read = "from api.monitoring.request_metrics import render_request_metrics; print(render_request_metrics().decode())"

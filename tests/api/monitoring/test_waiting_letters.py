@@ -14,7 +14,7 @@ from registry.services.monitoring import sampling
 from tests import letters
 from tests.api.monitoring.scraping import scrape_metrics
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("dead_letters")
 
 GAUGE = "registry_dead_letters_waiting{environment=production,integration=orders-to-payments,place=dead}"
 

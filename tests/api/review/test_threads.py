@@ -13,6 +13,7 @@ RETRIES = "contracts[payments-api].policy.retry.max_retries"
 JSON = "application/json"
 
 
+@pytest.mark.slow
 def test_a_thread_is_opened_answered_and_resolved(review, paul, ann, client_for):
     reviewer, author = client_for(paul), client_for(ann)
     thread = reviewer.post(THREADS, {"path": RETRIES, "text": "One is enough.", "proposal": 1}, JSON).json()

@@ -51,6 +51,7 @@ def test_only_administrators_manage_people(ann, zoe):
         assert client.post(f"/people/{page}", NINA | {"roles": "administrators"}).status_code == 403
 
 
+@pytest.mark.slow
 def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
     for _ in range(2):
         edit(sign_in(ada), f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
@@ -63,6 +64,7 @@ def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
     )
 
 
+@pytest.mark.slow
 def test_many_teams_are_entered_by_name(ada, ann):
     Team.objects.bulk_create(Team(slug=f"t{number}", name="Team") for number in range(people_forms.MAX_CHECKBOXES + 1))
     client = sign_in(ada)
@@ -71,6 +73,7 @@ def test_many_teams_are_entered_by_name(ada, ann):
     assert client.get(f"/people/{ann.pk}/").context["form"]["teams"].value() == "t1, t2"
 
 
+@pytest.mark.slow
 def test_administrators_cannot_lock_themselves_out(ada):
     client = sign_in(ada)
     assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("deactivate/", "invite/")] == [403, 403]
@@ -80,6 +83,7 @@ def test_administrators_cannot_lock_themselves_out(ada):
     assert client.get("/people/invite/").status_code == 200
 
 
+@pytest.mark.slow
 def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
     submit_password(client, "ann")
     script = Client(headers={"Authorization": f"Bearer {tokens.issue_personal(name='CI', person=ann, by=ann)[1]}"})
@@ -91,6 +95,7 @@ def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
     assert submit_password(client, "ann").status_code == 302
 
 
+@pytest.mark.slow
 def test_a_new_invitation_replaces_all_ways_to_sign_in(client, ada, ann):
     add_app(sign_in(ann), "ann")
     invitation_links = []
@@ -114,6 +119,7 @@ def test_the_first_administrator_comes_from_a_command(client, ada):
     assert [client.get(page, follow=True).status_code for page in ("/people/invite/", "/admin/")] == [403, 403]
 
 
+@pytest.mark.slow
 def test_people_pages_query_counts_and_search(ada, cora, catalog):
     client = sign_in(ada)
     for page, max_queries in {"": 15, "invite/": 10, f"{cora.pk}/": 52}.items():
@@ -122,6 +128,7 @@ def test_people_pages_query_counts_and_search(ada, cora, catalog):
     assert list(client.get("/people/", {"q": "CORA\x00 example"}).context["page"].rows) == [cora]
 
 
+@pytest.mark.slow
 def test_a_mistyped_invitation_is_corrected_until_it_is_accepted(client, ada, ann):
     browser = sign_in(ada)
     invite(browser, "nina@exmaple.com")

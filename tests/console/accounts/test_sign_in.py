@@ -66,6 +66,7 @@ def test_correct_passwords_from_one_office_are_not_limited(ann):
         assert passwords.authenticate("ann", "ann") == ann
 
 
+@pytest.mark.slow
 def test_password_alone_does_not_sign_in_with_a_second_factor(client, ann):
     Person.objects.filter(pk=ann.pk).update(is_staff=True)
     secret, _ = add_app(sign_in(ann), "ann")
@@ -79,6 +80,7 @@ def test_password_alone_does_not_sign_in_with_a_second_factor(client, ann):
     assert SignIn.objects.get().method == "second_factor"
 
 
+@pytest.mark.slow
 def test_each_code_works_once(ann):
     secret, codes = add_app(sign_in(ann), "ann")
     for code in (generate_app_code(secret, steps_ahead=1), codes[0].upper()):
@@ -89,6 +91,7 @@ def test_each_code_works_once(ann):
     assert RecoveryCode.objects.count() == 9
 
 
+@pytest.mark.slow
 def test_wrong_codes_are_limited_even_if_the_cache_forgets(client, ann):
     secret, codes = add_app(sign_in(ann), "ann")
     submit_password(client, "ann")
@@ -130,6 +133,7 @@ def test_second_factors_only_change_with_the_password(ann):
     assert submit_password(Client(), "ann")["Location"] == "/"
 
 
+@pytest.mark.slow
 def test_malformed_answers_of_passkeys_are_refused(client, ann):
     parts = dict.fromkeys(("clientDataJSON", "authenticatorData", "signature", "attestationObject"), "AA")
     for answer in ("", "null", "[]", "{}", "[" * 5_000, json.dumps({"id": "AA", "rawId": "AA", "response": parts})):
@@ -138,6 +142,7 @@ def test_malformed_answers_of_passkeys_are_refused(client, ann):
         assert sign_in(ann).post("/account/security/passkeys/new/", form_data).status_code == 400
 
 
+@pytest.mark.slow
 def test_users_list_and_end_only_their_own_sessions(ann, zoe):
     Person.objects.filter(pk=ann.pk).update(is_external=True)
     current, phone, laptop, other = clients = [Client() for _ in range(4)]

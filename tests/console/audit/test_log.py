@@ -117,6 +117,7 @@ def test_data_of_any_shape_is_shown(ada: Person, odd: object) -> None:
     assert sign_in(ada).get(reverse("audit-log")).status_code == 200
 
 
+@pytest.mark.slow
 def test_names_cost_no_query_for_each_event(catalog: Catalog, ada: Person) -> None:
     client, limit = sign_in(ada), QueryLimit(25)
     for numbers in (range(1), range(1, 15)):

@@ -174,6 +174,7 @@ def test_hostile_definitions_break_no_page(browser: Client, ann: Person, write: 
 # --- the editor -------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long("authoring")
 def test_syntax_problem_appears_beside_the_field_with_a_position_link(ann: Person, write: Any) -> None:
     write({"protocol": "grpc"})
     block = OpenBlock(ann, "contracts[api].definition")
@@ -182,7 +183,7 @@ def test_syntax_problem_appears_beside_the_field_with_a_position_link(ann: Perso
     assert block.element.select_one("[data-at='9:70']").text == "Line 9, column 70"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_example_is_validated_when_example_or_schema_changes(ann: Person, write: Any) -> None:
     write({"protocol": "rest", "operations": [{"name": "a", "request_schema": SCHEMA, "request_example": '{"id": 3}'}]})
     block = OpenBlock(ann, "contracts[api].operations[a]")
@@ -193,6 +194,7 @@ def test_example_is_validated_when_example_or_schema_changes(ann: Person, write:
         assert "is less than the minimum of" not in block.save({address: valid_text}).margin
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("open_block", [OpenBlock, PlainForm])
 def test_an_example_is_made_from_the_schema_with_and_without_javascript(ann, write, open_block):
     write({"protocol": "rest"}, [{"name": "order.PLACED", "type": "com.example.a.b", "data_schema": SCHEMA}])
@@ -203,7 +205,7 @@ def test_an_example_is_made_from_the_schema_with_and_without_javascript(ann, wri
     assert "Derive an example" not in block.text
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_failed_example_generation_keeps_the_input(ann: Person, write: Any) -> None:
     write({"protocol": "rest"}, [{"name": "order.PLACED", "data_schema": SCHEMA}])
     block = OpenBlock(ann, "events[order.PLACED]")

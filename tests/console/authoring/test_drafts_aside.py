@@ -160,7 +160,7 @@ def test_seeded_edits_on_both_sides_lose_nothing(ann, bea, sign, seed):
     call_command("verify_trail", stdout=StringIO())
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_an_own_value_that_hides_the_fix_is_named_to_the_author_and_the_signers(ann, bea, zoe, sign):
     write_draft({f"{POLICY}environments": [{"environment": "production", "timeouts": {"total_ms": 11_000}}]}, bea)
     change_urgently({TOTAL: 15_000}, ann, sign)
@@ -170,7 +170,7 @@ def test_an_own_value_that_hides_the_fix_is_named_to_the_author_and_the_signers(
         assert "Production would lose" in page and "and Production would lose" not in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_review_returns_with_its_comments_and_signers_see_what_changed(ann, bea, cora, paul, sign):
     draft = write_draft({"overview.project": "Tills"}, bea)
     first_round = submit(ann)
@@ -192,7 +192,7 @@ def test_a_review_returns_with_its_comments_and_signers_see_what_changed(ann, be
     assert not any(offer.carries for offer in permissions.list_role_offers(cora, review))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("way", ["take up", "restore"])
 def test_an_editor_can_approve_the_urgent_change_but_not_their_own_text(approved, ann, zoe, sign, way):
     draft = write_draft({"overview.project": "Tills"}, ann)
@@ -207,7 +207,7 @@ def test_an_editor_can_approve_the_urgent_change_but_not_their_own_text(approved
         sign(submit(ann), "approver")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_files_return_and_the_urgent_change_has_none_of_them(ann, bea, sign):
     draft = write_draft({}, bea)
     attachments.attach(draft, {"plan.txt": b"The plan"}, by=bea)
@@ -227,7 +227,7 @@ def test_files_return_and_the_urgent_change_has_none_of_them(ann, bea, sign):
     assert [attachment.name for attachment in load_newest().record.attachments] == ["plan.txt"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("side", "path"), [("mine", b"/drafted"), ("theirs", b"/signed")])
 def test_a_description_that_both_changed_is_a_conflict(ann, bea, sign, side, path):
     describe(write_draft({}, bea), "/drafted", bea)
@@ -238,7 +238,7 @@ def test_a_description_that_both_changed_is_a_conflict(ann, bea, sign, side, pat
     assert path in bytes(Description.objects.for_revision(load_newest()).get().content)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_two_drafts_take_turns_and_double_clicks_do_nothing(ann, bea, sign):
     client = sign_in(ann)
     for edits in ({"overview.project": "Tills"}, {"sla.rto": "PT3H"}):
@@ -256,7 +256,7 @@ def test_two_drafts_take_turns_and_double_clicks_do_nothing(ann, bea, sign):
     assert (load_newest().record.overview.project, load_newest().document["sla"]["rto"]) == ("Tills", "PT3H")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_form_puts_aside_only_the_draft_that_it_named_and_only_if_it_succeeds(ann, bea):
     client, draft = sign_in(ann), write_draft({"overview.project": "Tills"}, bea)
     stale = fill_change(client, {TOTAL: 15_000})
@@ -281,7 +281,7 @@ def test_editors_are_told_when_someone_else_discards(ann, bea):
     assert (DraftAside.objects.count(), list_notices(ann)) == (0, [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_change_shows_what_the_environment_serves_and_all_that_it_gets(ann, bea, sign):
     Environment.objects.filter(slug="production").update(
         release_policy=Environment.ReleasePolicy.PROMOTE, promoted_from=Environment.objects.get(slug="staging")
@@ -322,6 +322,7 @@ def test_the_only_version_is_not_put_aside(draft, ann):
         putting_aside.put_aside(draft, by=ann)
 
 
+@pytest.mark.long("authoring")
 def test_refusals(approved, ann, mallory, sign, monkeypatch):
     draft = write_draft({TOTAL: 14_000}, ann)
     with pytest.raises(NotAllowed):

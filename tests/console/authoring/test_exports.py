@@ -20,6 +20,7 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("headers", [{}, {"HX-Request": "true"}])
 def test_menu_lists_only_exports_with_content(approved: Integration, by_ann: Client, headers: dict[str, str]) -> None:
     page = by_ann.get(PAGE, headers=headers, follow=True).text
@@ -27,6 +28,7 @@ def test_menu_lists_only_exports_with_content(approved: Integration, by_ann: Cli
     assert [name for name in names if f"{PAGE}{name}/?revision=1.0" not in page] == ["saga"]
 
 
+@pytest.mark.slow
 def test_only_plain_text_is_shown_in_the_browser(approved: Integration, by_ann: Client) -> None:
     response = by_ann.get(f"{PAGE}yaml/?view=1")
     assert (response["Content-Type"], response.get("Content-Disposition")) == ("text/plain; charset=utf-8", None)

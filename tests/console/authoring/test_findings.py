@@ -71,6 +71,7 @@ def test_findings_page_has_empty_states_before_and_after_first_survey(by_ann: Cl
     assert "Design conflicts: none are known. " in text(by_ann.get(FINDINGS))
 
 
+@pytest.mark.long("authoring")
 def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: sample_data.Catalog, ann: Person) -> None:
     for number in range(104):
         topic = {"name": f"topic-{number // 2}", "broker": "kafka", "partitions": 1 + number % 2}

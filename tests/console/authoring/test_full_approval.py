@@ -10,6 +10,7 @@ from tests.registry.formats.exporters.exported_text import extract_text
 from tests.states import submit
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.programs
 def test_the_last_full_approval_is_printed_only_after_changes_of_wording(approved, ann, cora, sign):
     Organisation.objects.update_or_create(pk=1, defaults={"has_wording_rule": True})

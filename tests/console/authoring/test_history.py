@@ -104,7 +104,7 @@ def test_any_two_versions_are_compared_without_javascript(second: Integration, b
     assert by_ann.get(f"{BASE}/diff/?from=1.1&to=1.2").status_code == 200
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_history_query_count_is_constant(second: Integration, ann: Person, by_ann: Client, sign: Signs) -> None:
     limit = QueryLimit(20)
     with limit:
@@ -128,6 +128,7 @@ def test_restore_shows_a_preview_first(second: Integration, by_ann: Client) -> N
     assert Revision.objects.filter(integration=second).count() == 2
 
 
+@pytest.mark.long("authoring")
 def test_restore_creates_a_draft_and_opens_it(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
     response = by_ann.post(f"{RESTORE}?from=1.0", form(page), follow=True)

@@ -28,6 +28,7 @@ def critical(approved: Integration, without_triggers) -> Integration:
     return Integration.objects.get()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("action", "state"), [("deprecate", "deprecated"), ("retire", "retired")])
 def test_architect_deprecates_or_retires_an_integration(client: Client, ann, approved, action: str, state: str) -> None:
     client.force_login(ann)
@@ -57,6 +58,7 @@ def test_retiring_requires_a_valid_reason(client: Client, ann, approved, reason:
     assert approved.state == "active"
 
 
+@pytest.mark.slow
 def test_retired_integration_cannot_be_deprecated_or_retired_again(
     client: Client, ann: Person, approved: Integration
 ) -> None:
@@ -66,6 +68,7 @@ def test_retired_integration_cannot_be_deprecated_or_retired_again(
     assert client.post(RETIRE_URL, {"reason": "Again."}).status_code == 409
 
 
+@pytest.mark.slow
 def test_retire_page_lists_instances_still_in_use(client: Client, ann, approved, catalog) -> None:
     client.force_login(ann)
     assert "No instance reported" in client.get(RETIRE_URL).content.decode()
@@ -94,6 +97,7 @@ def test_deprecation_and_retirement_notify_stakeholders(ann: Person, approved: I
     assert list_notified(f"integration.{action}d") == {"cora", "paul", "ivy", "zoe"}
 
 
+@pytest.mark.slow
 def test_a_critical_integration_is_retired_by_two_people(client: Client, ann, zoe, cora, critical) -> None:
     client.force_login(ann)
     client.post(RETIRE_URL, {"reason": "Replaced."})
@@ -126,6 +130,7 @@ def test_cancelled_retirement_request_keeps_the_integration_active(ann, zoe, cor
         lifecycle.agree_to_retire(critical, by=zoe)
 
 
+@pytest.mark.slow
 def test_a_review_that_began_after_the_request_stops_the_retirement(ann, zoe, critical):
     def lower(document):
         document["overview"].update(criticality="low", purpose="Take the money.")

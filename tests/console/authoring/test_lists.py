@@ -66,7 +66,7 @@ def test_list_is_filtered_by_tag_and_owner(by_ann: Client, feeds: list[Integrati
     assert {query: list_names(by_ann.get(f"{LIST}?{query}")) for query in names_by_query} == names_by_query
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_every_sort_order_pages_forward_and_back(by_ann: Client, ann: Person) -> None:
     for number in range(53):
         integrations.create(name=f"Feed {number:02}", slug=f"feed-{number}", by=ann)
@@ -237,7 +237,7 @@ def test_only_architects_label(client: Client, feeds: list[Integration], cora: P
     assert client.post(LABELS, {"act": "tag", "keys": str(feeds[0].pk), "tags": "x"}).status_code == 403
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_label_preview_query_count_is_constant(by_ann: Client, ann: Person) -> None:
     for number in range(40):
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", by=ann)
@@ -273,7 +273,7 @@ def read_csv(response: Any) -> list[dict[str, str]]:
     return list(csv.DictReader(io.StringIO(response.getvalue().decode(), newline=""), strict=True))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_csv_export_includes_all_pages(by_ann: Client, ann: Person) -> None:
     for number in range(60):
         integrations.create(name=f"=cmd|'/C calc'!A{number}", slug=f"feed-{number}", by=ann)

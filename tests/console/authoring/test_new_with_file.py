@@ -63,6 +63,7 @@ def test_a_saga_is_run_by_the_consumer(browser):
     assert 'id="block-saga"' in page.text
 
 
+@pytest.mark.long("importing")
 def test_each_typed_value_reaches_the_draft(browser):
     overview = {"purpose": "Pay.", "criticality": "high", "project": "Renewal"}
     names = {"name": "Paying", "slug": "pay", "contract": "till", "address": "https://own.example.com"}
@@ -102,6 +103,7 @@ def test_the_preview_asks_for_no_team_of_another_company(browser):
     assert "Contact is not stated" in gaps and "Team is not stated" not in gaps
 
 
+@pytest.mark.long("importing")
 def test_a_refused_form_keeps_the_file(browser):
     page = upload_file(browser, STOCK, "pay.yaml", consumer="Till", provider="Payment Service", purpose="Pay.")
     assert page.status_code == 400
@@ -132,6 +134,7 @@ def test_going_back_keeps_the_form_and_the_file(browser):
     assert (fields["provider"], fields["start"], fields["upload"]) == ("Bank", "rest", str(Upload.objects.get().pk))
 
 
+@pytest.mark.long("importing")
 def test_a_wrong_format_keeps_the_answers(browser):
     page = upload_file(browser, STOCK, consumer="Till", consumer_team="Checkout", provider="Bank", is_external="on")
     create(browser, resubmit(browser, resubmit(browser, page, format="proto"), format="openapi"))
@@ -145,12 +148,14 @@ def test_a_file_is_not_combined_with_a_copy(browser, integration):
     assert "upload" in form(page, "begin")
 
 
+@pytest.mark.long("importing")
 def test_another_protocol_in_the_file_is_said_and_adds_no_contract(browser):
     page = upload_file(browser, STOCK, start="grpc", **SIDES)
     assert read_outcome(page) == "You chose “gRPC”, but the file describes: REST. The draft follows the file."
     assert [contract.protocol for contract in create(browser, page).contracts] == ["rest"]
 
 
+@pytest.mark.long("importing")
 def test_a_document_without_contracts_gets_the_chosen_one(browser):
     details = {"written_by": "provider", "through": "Hub", "through_team": "Checkout", "address": "sftp://a.example/b"}
     [contract] = create(browser, upload_file(browser, DOCUMENT, "cards.md", start="files", **details)).contracts

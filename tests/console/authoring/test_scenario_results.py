@@ -32,6 +32,7 @@ def strip_tags(html: str) -> str:
     return re.sub(r"<[^>]+>", "", html).strip()
 
 
+@pytest.mark.long("authoring")
 def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     client: Client, ann: Person, approved: Integration
 ) -> None:

@@ -114,7 +114,7 @@ def test_a_system_keeps_a_choice_that_was_renamed(catalog, ada, is_required):
     assert "not one of the choices" in text(refusal)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_draft_keeps_a_choice_that_was_removed(draft, ada, ann):
     save_budget = partial(
         custom_fields.save, slug="budget", name="Budget", subject="integration", kind="choice", by=ada

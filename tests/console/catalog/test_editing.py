@@ -225,7 +225,7 @@ def test_environment_page_shows_current_releases(
     assert "Orders to payments 1.1 1.1 1.1 1.0, not 1.1 Nothing" in text(by_ann.get(reverse("environments")))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_catalog_page_query_counts_are_constant(by_ann: Client, approved: Integration, ann: Person) -> None:
     for number in range(30):
         document = sample_data.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}

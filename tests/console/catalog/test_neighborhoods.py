@@ -52,7 +52,7 @@ def test_failures_in_production_are_not_those_of_a_provider_in_staging(approve_i
     assert "Order Service calls bank REST in Local and Staging" in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_failing_contract_is_not_blamed_on_the_provider_of_another(approved, bank, ann, sign):
     def add_provider(document):
         document["parties"].append(document["parties"][1] | {"system": "bank"})
@@ -67,6 +67,7 @@ def test_a_failing_contract_is_not_blamed_on_the_provider_of_another(approved, b
     assert "Load in Production Not stated." in text(browser.get("/systems/bank/"))
 
 
+@pytest.mark.long("authoring")
 def test_a_record_does_not_disagree_with_its_older_version(approve_in_staging, ann):
     approve_in_staging(lambda document: document["contracts"][0].update(idempotency_header="Request-Key"))
     page = text(sign_in(ann).get(SYSTEM))

@@ -99,6 +99,7 @@ def test_an_existing_duplicate_still_saves(catalog, ada, kind, save):
     assert model.objects.get(slug="second").name == "Gift Cards"
 
 
+@pytest.mark.slow
 def test_an_existing_duplicate_can_move_to_another_team(catalog, ada):
     add_entries("system", first="Gift cards", second="Gift cards")
     edit(sign_in(ada), reverse("system-edit", args=["second"]), {"name": "Gift cards", "team": "payments"})

@@ -47,6 +47,7 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
+@pytest.mark.slow
 def test_topic_is_listed_once_with_all_producers_and_consumers(by_ann: Client, shared: list[Integration]) -> None:
     rows = by_ann.get("/topics/").context["page"].rows
     assert [row.name for row in rows] == ["orders.events", "orders.events.dead"]
@@ -73,6 +74,7 @@ def test_topics_are_filtered(by_ann: Client, shared: list[Integration], query: s
     assert len(by_ann.get(f"/topics/?{query}").context["page"].rows) == count
 
 
+@pytest.mark.slow
 def test_topic_list_is_paginated(by_ann: Client, ann: Person) -> None:
     topics = [{"name": f"t{number:02}"} for number in range(60)]
     integrations.create(name="Many", slug="many", document={"topics": topics}, by=ann)
@@ -100,6 +102,7 @@ def test_topic_page_shows_producers_consumers_and_differences(by_ann: Client, sh
     assert "2 differ Orders to payments , Orders to points" in page_text
 
 
+@pytest.mark.slow
 def test_majority_value_is_not_marked_as_different(by_ann: Client, shared: list[Integration], ann: Person) -> None:
     integrations.create(name="Orders to ledger", slug="l", document={"topics": [build_topic()]}, by=ann)
     page_text = text(by_ann.get(reverse("topic", args=["orders.events"])))

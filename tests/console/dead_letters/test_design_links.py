@@ -149,6 +149,7 @@ def test_the_button_leads_to_the_form_if_the_broker_lacks_the_queue(approved, br
     assert not DeadLetterSource.objects.exists()
 
 
+@pytest.mark.long("dead_letters")
 def test_an_existing_source_is_masked_at_once_and_linked_by_its_lead(review, sign, broker, outsider, cora, ada):
     AccessPolicy.objects.update(is_strict=True)
     pick(outsider, broker, team="outside")

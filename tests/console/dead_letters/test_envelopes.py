@@ -56,7 +56,7 @@ def accept_suggestions(browser, source, **changes):
     return on_call.submit(browser, page, "conventions", **changes)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("kind", ENVELOPES)
 def test_suggested_conventions_open_the_envelope(founder, stream, fail, kind):
     source = fail(ENVELOPES[kind])
@@ -72,7 +72,7 @@ def test_suggested_conventions_open_the_envelope(founder, stream, fail, kind):
     assert redriving.list_states(source) == ["returned", "open"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_envelope_is_only_sent_whole_if_a_person_chooses_that(founder, stream, fail):
     source = fail(ENVELOPES["string"])
     accept_suggestions(founder, source, original_message_field="")
@@ -87,7 +87,7 @@ def test_envelope_is_only_sent_whole_if_a_person_chooses_that(founder, stream, f
     assert ["originalMessage" in message["body"] for message in stream.messages()] == [False, True]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("masked", [["data"], ["email", "data.pin"]])
 def test_previews_of_the_original_are_masked(founder, fail, masked):
     DeadLetterSource.objects.update(masked=masked)

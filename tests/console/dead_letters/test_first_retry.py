@@ -37,6 +37,7 @@ def submit(person, page, name, **fields):
     return sign_in(person).post(page.wsgi_request.get_full_path(), form(page, name) | fields, follow=True)
 
 
+@pytest.mark.long("dead_letters")
 def test_setting_a_destination_returns_to_the_same_messages(source, letter, valkey, lead):
     page = follow(lead, open_dialog(lead, source, group=letter.group_id), "Set a destination")
     assert "dead-letter queue itself" in text(submit(lead, page, "add", topic=source.place))
@@ -108,6 +109,7 @@ def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, let
     assert f"2 to {TOPIC}" in text(open_dialog(lead, source, group=letter.group_id))
 
 
+@pytest.mark.long("dead_letters")
 def test_sent_messages_say_what_they_wait_for(source, lead):
     send(lead, open_dialog(lead, source, origin=TOPIC))
     background.drive_redrives()

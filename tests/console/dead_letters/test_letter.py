@@ -149,6 +149,7 @@ def test_edit_can_start_from_the_original_message(letter: DeadLetter, oncall: Pe
     assert "No changes to the original message." in text(client.get(reverse("letter", args=[letter.pk])))
 
 
+@pytest.mark.slow
 def test_concurrent_edit_shows_a_conflict_and_loses_nothing(letter: DeadLetter, oncall: Person, ops: Person) -> None:
     ops.groups.add(sample_data.get_group("on-call"))
     client, address = sign_in(ops), reverse("letter-edit", args=[letter.pk])

@@ -48,7 +48,7 @@ def save_masks(browser, source, *names):
     return page
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("kind", MESSAGES)
 def test_a_mask_gets_a_warning_if_its_value_stays_visible(source, cora, kind):
     browser, letter = sign_in(cora), letters.create_letter(source, **MESSAGES[kind])

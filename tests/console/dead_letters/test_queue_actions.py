@@ -85,6 +85,7 @@ def test_a_destinations_field_is_repaired_on_its_page(queue):
     assert "may get empty messages" not in text(page)
 
 
+@pytest.mark.long("dead_letters")
 def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mallory):
     queue.configure(place_kind="payload")
     queue.allow()
@@ -136,6 +137,7 @@ def test_the_button_sends_what_was_shown(queue):
     assert [entry[b"body"] for entry in queue.send(dialog)] == [read_preview(dialog)] == [b"edited"]
 
 
+@pytest.mark.long("dead_letters")
 def test_a_paused_redrive_sends_the_rest(queue, monkeypatch):
     monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 0)
     queue.allow()
@@ -168,6 +170,7 @@ def test_an_unknown_arrival_casts_doubt_on_a_message_without_an_id(queue, own_id
     assert letter.state == state
 
 
+@pytest.mark.long("dead_letters")
 def test_a_possible_duplicate_is_compared_and_never_sent_in_passing(queue, mallory):
     queue.allow()
     queue.configure(mode="consume", open_since=timezone.now())

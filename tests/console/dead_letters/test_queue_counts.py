@@ -47,7 +47,7 @@ def build_entry(queue, order, shape):
     return {"body": json.dumps({"data": json.dumps(order) if shape == "string" else order}), "error": error}
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     "shape",
     [
@@ -128,7 +128,7 @@ def test_fields_of_the_same_name_are_told_apart_and_combine(queue):
     assert count == read_count(queue.open(link)) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_actions_wait_for_the_search_and_go_beyond_the_sample(queue, monkeypatch):
     monkeypatch.setattr(shared_values, "SAMPLE_SIZE", 2)
     monkeypatch.setattr(content_search, "BATCH", 2)
@@ -174,6 +174,7 @@ def test_a_searchable_name_that_finds_nothing_gets_its_unmasked_path(queue):
     assert queue.source.letters.get().facts == {}
 
 
+@pytest.mark.long("dead_letters")
 def test_the_search_of_a_redrive_is_encrypted_and_follows_a_new_mask(queue):
     queue.allow()
     queue.fail({"id": b"\xff", "data": '{"tenant": "nordic"}'})

@@ -21,7 +21,7 @@ from tests import background, letters, sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives import redriving
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("dead_letters")
 
 PAGES = ("problems", "list", "integration", "queue", "inbox", "overview")
 SAYS_EMPTY = re.compile(

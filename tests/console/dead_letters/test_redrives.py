@@ -125,6 +125,7 @@ def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, ops_on_
     assert "Nothing was sent" in text(late)
 
 
+@pytest.mark.long("dead_letters")
 def test_invalid_plan_form_keeps_input_and_shows_field_errors(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source)
     client = sign_in(ops_on_call)
@@ -154,6 +155,7 @@ def test_estimated_time_follows_the_rate(source: DeadLetterSource, ops_on_call: 
     assert slow.context["plan"].expected_seconds == 120 and "takes about 2 minutes" in text(slow)
 
 
+@pytest.mark.slow
 def test_do_not_retry_override_needs_a_reason_and_new_plan(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source, message=UNPROCESSABLE)
     client = sign_in(ops_on_call)
@@ -368,6 +370,7 @@ def test_redrive_outcomes_are_counted_and_listed_separately(source: DeadLetterSo
     assert len(client.get(address, {"show": "total"}).context["page"].rows) == 4
 
 
+@pytest.mark.slow
 def test_letter_history_mentions_a_repeated_failure_once(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = letters.create_letter(source)
     job = select_messages(redriving.start_redrive(source, letter, by=ops_on_call))
@@ -403,6 +406,7 @@ def test_uncertain_messages_are_settled_manually_with_a_note(source: DeadLetterS
     assert Event.objects.filter(kind="letter.settled").count() == 2
 
 
+@pytest.mark.slow
 def test_refused_settlement_keeps_the_note_in_its_own_form(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, both = create_uncertain_redrive(source, by=ops_on_call)
     client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
@@ -418,7 +422,7 @@ def test_refused_settlement_keeps_the_note_in_its_own_form(source: DeadLetterSou
     assert job.items.get(letter=both[1]).note == "Otto Ops: It is in their log"
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_list_query_count_is_constant(source: DeadLetterSource, ops_on_call: Person) -> None:
     client = sign_in(ops_on_call)
     assert "No redrives yet" in text(client.get(reverse("redrives")))
@@ -464,6 +468,7 @@ def simulate_lost_send(job: RedriveJob, letter: DeadLetter) -> None:
     recovery.expire_attempts()
 
 
+@pytest.mark.slow
 def test_uncertain_messages_are_settled_together(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, _ = create_uncertain_redrive(source, by=ops_on_call)
     client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])

@@ -127,6 +127,7 @@ def test_a_dialog_that_was_open_before_the_change_sends_nothing(source, lead):
     assert not RedriveJob.objects.exists()
 
 
+@pytest.mark.long("dead_letters")
 def test_accepting_a_proposal_starts_at_once(source, valkey, lead):
     before = valkey.xlen(TOPIC)
     assert send(lead, open_dialog(lead, source)).status_code == 302

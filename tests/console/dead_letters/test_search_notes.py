@@ -30,6 +30,7 @@ def test_each_page_says_what_was_understood_and_what_excluded_nothing(queue, pag
     assert "tenant!=baltic excluded nothing" in page and page.count("excluded nothing") == 1
 
 
+@pytest.mark.long("dead_letters")
 def test_an_exclusion_is_judged_among_the_listed_messages(queue):
     nordic = fail(queue, {"tenant": "baltic"}, {"tenant": "nordic"})
     assert "excluded nothing" not in text(queue.open(search="-nordic", state="all"))

@@ -89,6 +89,7 @@ def test_words_are_read_with_the_slug_as_in_the_files(client, ann):
     assert list_routed(client) == []
 
 
+@pytest.mark.long("document")
 def test_each_further_metric_is_added_once(client):
     for button in parse(client.get(DESIGN).content).select(".further-metrics button"):
         fields = {"at": "monitoring.metrics", "text": button["value"]}

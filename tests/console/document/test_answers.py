@@ -30,7 +30,7 @@ def draw_block(record, address, names):
     return parse(render_block(view, view.root.descend(address).find_block()))
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_an_empty_field_shows_its_answer_and_nothing_else(db):
     names, inventions = ScreenView(FULL).names, {}
     whole_page = "".join(chapter.html for chapter in draw_document(ScreenView(FULL))["chapters"])  # type: ignore[attr-defined]
@@ -116,6 +116,7 @@ def test_the_named_fallbacks_are_those_of_the_sdk():
     assert {"delays_ms": list(sdk.Retry().delays_ms), "jitter": sdk.Retry().jitter} == policies.RETRY
 
 
+@pytest.mark.long("document")
 def test_spellings_of_vendors_are_taken(draft, ann):
     window = Window(sign_in(ann))
     for address, typed, saved in [

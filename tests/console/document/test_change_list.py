@@ -66,6 +66,7 @@ def edit_and_compare(author, texts):
     return list_changes(DocumentView(load_revision().record, before))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("address", "follower_count"),
     [
@@ -84,6 +85,7 @@ def test_one_edit_is_one_change_with_what_followed_below_it(draft, ann, address,
     assert not set("›[:") & set("".join(listed.place for listed in (change, *change.followers)))
 
 
+@pytest.mark.long("document")
 def test_a_decision_beside_a_rename_is_not_folded(draft, ann):
     texts = {"topics.0.name": "cycles", "topics.0.partitions": "3", "ordering.0.guarantee": "strict"}
     changes = edit_and_compare(ann, texts | {"events.0.topic": "rides", "topics.0.retention": "not known"})

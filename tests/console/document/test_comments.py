@@ -38,6 +38,7 @@ def iter_stated_values(node):
         yield from iter_stated_values(child)
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("page", ["design", "review"])
 def test_each_value_takes_a_comment_that_stands_in_its_block(draft, ann, cora, page):
     if page == "review":

@@ -77,6 +77,7 @@ def test_undo_and_redo_pass_through_every_state_that_the_draft_had(mine, ann, se
             assert load_revision().document == state
 
 
+@pytest.mark.long("document")
 def test_undo_passes_over_what_a_colleague_has_built_on(mine, theirs):
     mine.type("topology.gateway", "Kong")
     mine.press("add", "events", text="order.PAID")
@@ -96,6 +97,7 @@ def test_undo_passes_over_what_a_colleague_has_built_on(mine, theirs):
     assert (record.sla.rto, record.topology.gateway) == ("PT1H", None)
 
 
+@pytest.mark.long("document")
 def test_nothing_is_redone_after_a_new_edit(mine):
     mine.type("topology.gateway", "Kong")
     mine.press("undo")
@@ -104,6 +106,7 @@ def test_nothing_is_redone_after_a_new_edit(mine):
     assert load_revision().record.topology.gateway is None
 
 
+@pytest.mark.long("document")
 def test_one_stay_in_a_field_is_one_step_and_a_repeated_undo_is_one_too(mine):
     mine.type("topology.gateway", "Tyk")
     for typed in ("K", "Kong"):
@@ -124,6 +127,7 @@ def test_a_deleted_contract_is_restored_after_other_edits(mine, theirs, draft):
     assert theirs.type(CODE, "STILL_401")["unsaved"] == []
 
 
+@pytest.mark.long("document")
 def test_a_block_or_everything_is_restored_after_a_save_of_the_whole_record(mine, ann, draft):
     def change(document):
         document["contracts"][0] |= {"errors": [{"status": "418"}], "idempotent": False}
@@ -153,6 +157,7 @@ def test_a_pause_or_another_person_begins_a_sitting(mine, theirs):
     assert mine.client.get(f"{DESIGN}history/?from=99").status_code == 404
 
 
+@pytest.mark.long("document")
 def test_the_history_grows_with_the_edit_and_not_with_the_record(mine, ann):
     save_whole(lambda document: document.update(topics=[{"name": f"t{number}"} for number in range(200)]), ann)
     mine.look()
@@ -161,6 +166,7 @@ def test_the_history_grows_with_the_edit_and_not_with_the_record(mine, ann):
         assert len(json.dumps(load_revision().edits.first().changes)) < 200
 
 
+@pytest.mark.long("document")
 def test_the_history_ends_with_its_draft(approved, ann):
     Window(sign_in(ann)).type("sla.rto", "1 hour")
     threads.open_thread(load_revision(), path="sla.rto", text="Why?", by=ann)
@@ -171,6 +177,7 @@ def test_the_history_ends_with_its_draft(approved, ann):
     assert DraftEdit.objects.count() == 0
 
 
+@pytest.mark.long("document")
 def test_an_edit_is_named_after_what_was_typed_and_not_after_what_followed(mine):
     mine.press("paste", "topics", text="Name\tPartitions\norders\t3")
     mine.press("add", "events", text="order.PAID")

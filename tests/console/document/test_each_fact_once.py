@@ -26,7 +26,7 @@ def client(catalog, ann):
     return start(ann)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_events_bring_their_topics_and_follow_a_rename(client, ann):
     for index, name in enumerate(("paid", "failed")):
         run_command(client, "add", "events", name)
@@ -40,7 +40,7 @@ def test_events_bring_their_topics_and_follow_a_rename(client, ann):
     assert [event.topic for event in record.events] == ["settled", "orders.failed"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_topic_follows_its_only_publisher(client, ann):
     run_command(client, "add", "events", "charge")
     block = OpenBlock(ann, "events[charge]").save({"events.0.topic": "payment.charge"})
@@ -78,7 +78,7 @@ def test_an_operations_name_is_derived_once_and_its_settings_follow_it(client, a
     assert load_revision().record.contracts[0].policy.operations[0].operation == "create-return"
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_typed_delays_are_served_and_the_total_offers_to_follow(client, ann):
     insert_usual(client, f"{CONTRACT}.policy.retry")
     insert_usual(client, f"{CONTRACT}.policy.timeouts")

@@ -43,6 +43,7 @@ def release(catalog, ann, sign):
     return release
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("protocol", CASES)
 def test_from_a_new_record_to_its_exports(release, protocol):
     _, own_export, real_name, has_worst_case = CASES[protocol]
@@ -89,6 +90,7 @@ def test_files_of_an_earlier_release_exempt_its_streams(release, monkeypatch, ad
     assert "Prices/Watch" in service.post("/v3/discovery:routes", {}, "application/json").text
 
 
+@pytest.mark.long("document")
 def test_a_feed_is_typed_in_its_own_words(catalog, ann):
     client = start(ann, "websocket", address="wss://feed.example.com/?v=10")
     pointer = f"contracts[{load_revision().record.contracts[0].name}]"

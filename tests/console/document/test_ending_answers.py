@@ -44,7 +44,7 @@ def test_an_import_or_the_yaml_editor_ends_it(answered, ann):
     require_ended()
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_quick_change_ends_it(answered, ann, sign):
     sign(submitting.submit(answered, by=ann, if_match=answered.etag, change_note="New", justification="Yes"))
     client, url = sign_in(ann), "/integrations/orders-to-payments/live/change/?environment=production"

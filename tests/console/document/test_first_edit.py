@@ -45,6 +45,7 @@ def approve(ann, sign):
     return states.approve(review, sign)
 
 
+@pytest.mark.long("document")
 def test_the_first_edit_of_an_approved_version_does_what_it_does_in_a_new_draft(draft, ann, sign):
     store_columns(["id"], ann)
     store_columns(["id", "sum"], ann)

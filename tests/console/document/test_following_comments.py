@@ -18,7 +18,7 @@ def submit(by):
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Next.", justification="As agreed.")
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_comment_on_any_item_follows_its_renaming(draft, ann, cora):
     draft = revisions.save(draft, build_full_document(), by=ann, if_match=draft.etag)
     window, blocks = Window(sign_in(ann)), {}
@@ -35,7 +35,7 @@ def test_a_comment_on_any_item_follows_its_renaming(draft, ann, cora):
     assert "(deleted)" not in read_text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("is_from_last_release", [False, True])
 def test_the_next_round_says_changed_only_of_a_changed_value(review, ann, cora, is_from_last_release):
     suggestion = threads.open_thread(review.revision, path=RETRIES, text="Fewer.", proposal=1, by=cora)

@@ -107,7 +107,7 @@ def test_a_signed_never_stays_until_a_key_is_chosen(catalog, ann, idempotent):
     assert "Mutations. Worst case: 3 attempts" in read_page(client)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_operations_and_their_settings_are_typed_by_their_real_names(catalog, ann):
     client = start_with(ann)
     run_command(client, "add", "contracts[api].operations", "chargePayPal\nsubscription onRefund")

@@ -35,7 +35,7 @@ def list_asked_names(outcome):
     return [name.text for name in parse(outcome.get("dialog", "")).select("li")]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("address", list(list_named_tables()))
 def test_a_lacking_row_is_only_kept_or_removed_as_the_author_says(ann, address):
     client = sign_in(ann)
@@ -61,6 +61,7 @@ def test_a_lacking_row_is_only_kept_or_removed_as_the_author_says(ann, address):
         assert sorted(load_names(address)) == sorted(pasted_names + (lacking_names if choice == "keep" else []))
 
 
+@pytest.mark.slow
 @pytest.mark.quick
 def test_a_lacking_row_is_removed_without_javascript(ann):
     store_names(ann, PARAMETERS, ["id", "amount", "iban"])

@@ -46,7 +46,7 @@ def test_every_spelling_of_a_sheet_gives_its_layout():
         assert read_sheet(sheet.text).fields == sheet.fields, sheet.text
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_troubled_sheet_gives_its_layout_at_once_or_after_its_author_has_answered():
     for seed in range(1000):
         sheet = Sheet(seed, random.Random(-seed).sample(TROUBLES, 1 + seed % 3))
@@ -112,7 +112,7 @@ HEIGHT    14 - 20   Real"""
     assert positions == [("ID", 1, 4), ("SITE", 5, 8), ("LOCAL CODE", 13, 1), ("HEIGHT", 14, 7)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_columns_are_assigned_without_javascript(catalog, ann):
     start(ann, "files")
     form = PlainForm(ann, f"contracts[{SLUG}-files].definition")
@@ -175,7 +175,7 @@ def test_an_unclear_sheet_is_refused_with_its_cause(rows, cause):
         read_sheet(f"Name;Position;Length\n{rows}")
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_record_types_are_pasted_one_by_one_and_again(catalog, ann):
     client = start(ann, "files", written_by="consumer")
     paste(ann, HEADER)

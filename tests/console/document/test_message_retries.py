@@ -25,6 +25,7 @@ def submit(retry, by):
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Next", justifications=reasons)
 
 
+@pytest.mark.long("document")
 def test_only_typed_values_are_stored_and_a_dead_letter_queue_is_offered_none(draft, ann):
     store(build_consumer_document({}), ann)
     window = Window(sign_in(ann))
@@ -41,6 +42,7 @@ def test_only_typed_values_are_stored_and_a_dead_letter_queue_is_offered_none(dr
     assert (topic.partitions, topic.retry.waits_ms()) == (6, (10_000, 300_000))
 
 
+@pytest.mark.long("document")
 def test_retries_are_reviewed_served_and_rolled_back(approved, catalog, ann, cora, zoe, sign):
     served = Release.objects.filter(environment=catalog.environments["production"]).in_force()
     before = approve(build_consumer_document({}), ann, sign)

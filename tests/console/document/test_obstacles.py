@@ -65,6 +65,7 @@ def test_the_number_is_that_of_the_dialog_and_only_errors_stop_it(kind, catalog,
         bar = edit_at_random(window, rng)
 
 
+@pytest.mark.long("document")
 def test_the_number_leads_from_one_yellow_blank_to_the_next_without_a_script(catalog, ann):
     client = start(ann, "rest")
     page = client.get(DESIGN).content

@@ -97,6 +97,7 @@ def test_no_strategy_changes_listed_delays_and_a_list_begins_with_those_of_the_f
         assert "delays_ms" not in list_changed_settings(window.type, f"{RETRY}.strategy", strategy), strategy
 
 
+@pytest.mark.long("document")
 def test_each_paste_changes_only_the_settings_that_it_names(draft, ann):
     window = Window(sign_in(ann))
     for verb, address, text, expected in [

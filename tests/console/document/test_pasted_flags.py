@@ -53,7 +53,7 @@ def answer(outcome, *labels):
     return answers
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(("address", "field"), list(list_flags()))
 def test_yes_and_no_are_stored_as_their_author_meant_them(ann, address, field):
     key, names = ("Operation", ["create-payment", "b"]) if field == "idempotent" else ("Name", ["a", "b"])

@@ -65,7 +65,7 @@ def client(catalog, ann):
     return start(ann, "files")
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("address", list(list_ordered_tables()))
 def test_a_paste_gives_the_order_and_the_verdict_of_the_same_list_sent_whole(client, ann, address):
     second = "type" if address == COLUMNS else "action"
@@ -116,6 +116,7 @@ def test_a_paste_does_not_undo_a_move_that_the_page_has_not_shown(client, ann, a
     assert "order" in paste(client, address, f"{headings}\na\tx\nb\tx")
 
 
+@pytest.mark.slow
 @pytest.mark.quick
 def test_swapped_columns_are_breaking(client, ann):
     store(with_rows(COLUMNS, [{"name": name} for name in ("net", "tax", "gross")]), ann)

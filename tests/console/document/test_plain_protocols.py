@@ -41,7 +41,7 @@ def repair(client, label):
     assert run_command(client, "repair", finding.path, label)["state"] == "saved"
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_an_event_is_only_plain_if_a_person_says_so(catalog, ann):
     client = start(ann, "events")
     run_command(client, "add", "events", "first")
@@ -59,7 +59,7 @@ def test_an_event_is_only_plain_if_a_person_says_so(catalog, ann):
     assert (load_revision().record.events[0].envelope, list_errors()) == ("cloudevents", [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_methods_of_a_proto_are_the_operations(catalog, ann):
     client = start(ann, "grpc")
     write_proto(ann, SERVICE.replace("Exists", "Exi") + MESSAGE)
@@ -71,7 +71,7 @@ def test_the_methods_of_a_proto_are_the_operations(catalog, ann):
     assert list_operations() == [("get-blob", "/git.Blobs/GetBlob")]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("typed", ["GetBlob", "get-blob", "Blobs/GetBlob", "/git.Blobs/GetBlob"])
 def test_a_method_gets_settings_by_any_of_its_names(catalog, ann, typed):
     client = start(ann, "grpc")
@@ -83,7 +83,7 @@ def test_a_method_gets_settings_by_any_of_its_names(catalog, ann, typed):
     assert (pointer, list_errors()) == (f"{CONTRACT}.policy.operations[get-blob]", [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_service_without_its_messages_can_become_a_list_of_methods(catalog, ann):
     client = start(ann, "grpc")
     write_proto(ann, SERVICE)
@@ -91,7 +91,7 @@ def test_a_service_without_its_messages_can_become_a_list_of_methods(catalog, an
     assert (len(list_operations()), list_errors()) == (2, [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_one_deadline_for_all_attempts_is_a_repair(catalog, ann):
     client = start(ann, "grpc")
     insert_usual(client, f"{CONTRACT}.policy.retry")
@@ -130,7 +130,7 @@ def test_a_pasted_refusal_to_retry_says_which_action_it_became(catalog, ann):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_rules_of_the_sdks_are_not_stated_for_another_companys_calls(catalog, ann):
     client = start(ann, "rest")
     insert_usual(client, f"contracts[{SLUG}-api].policy.retry")

@@ -11,7 +11,7 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock
 from tests.queries import QueryLimit
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("document")
 
 
 def create_draft(row_count, author, reviewer):

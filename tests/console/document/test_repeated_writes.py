@@ -107,6 +107,7 @@ def judge(author, provider):
     assert [finding.code for finding in revisions.list_findings(load_revision()) if finding.severity == "error"] == []
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("is_suggested", [False, True])
 def test_no_takes_back_what_yes_allowed(draft, ann, paul, provider, is_suggested):
     author = Author(ann, paul)
@@ -118,7 +119,7 @@ def test_no_takes_back_what_yes_allowed(draft, ann, paul, provider, is_suggested
     judge(author, provider)
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(2, 12))]
 )

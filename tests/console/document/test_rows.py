@@ -18,6 +18,7 @@ def join_names():
     return "".join(topic.name for topic in load_revision().record.topics)
 
 
+@pytest.mark.long("document")
 def test_rows_are_moved_deleted_restored_and_copied_without_javascript(block):
     for label, names in (("Move up: Topic c", "acb"), ("Move down: Topic a", "cab"), ("Delete: Topic a", "cb")):
         block.press(label)
@@ -28,19 +29,21 @@ def test_rows_are_moved_deleted_restored_and_copied_without_javascript(block):
     assert join_names() == "ccab"
 
 
+@pytest.mark.slow
 def test_a_new_response_gets_the_focus(draft, ann):
     block = PlainForm(ann, "contracts[payments-api].operations[create-payment]")
     block.save(act=block.html.find("button", string="Add a response")["value"])
     assert block.html.select_one("[autofocus]")["name"] == "contracts.0.operations.0.responses.1.status"
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_an_action_without_a_target_changes_nothing(block):
     for action in ("add:", "add:overview", "up:topics.~9", "up:topics.²", "delete:topics", "x:topics", "up:.", "keep:"):
         assert block.save(act=action).status in (200, 400, 409)
         assert join_names() == "abc", action
 
 
+@pytest.mark.slow
 def test_a_deleted_block_comes_back(draft, ann):
     block = OpenBlock(ann, "contracts[payments-api]").save(act="delete:contracts.0")
     assert load_revision().record.contracts == ()

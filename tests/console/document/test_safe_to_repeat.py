@@ -41,7 +41,7 @@ def answer(client, header, choice):
     return Window(client).type("contracts.0.idempotent", text)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     ("kind", "choice", "stored", "sentence"),
     [
@@ -74,11 +74,13 @@ def test_each_answer_is_stored_without_an_error_and_heads_the_review(
     assert f"idempotent? {sentence}" in read_text(summary)
 
 
+@pytest.mark.long("document")
 def test_the_question_is_no_finding(catalog, ann):
     assert find_question(start_with_retries(ann, "rest"))
     assert [finding for finding in revisions.list_findings(load_revision()) if not finding.is_checklist] == []
 
 
+@pytest.mark.long("document")
 def test_a_signed_version_asks_nothing(catalog, ann, sign):
     client, url = start_with_retries(ann, "rest"), f"/integrations/{SLUG}/submit/"
     client.post(url, form(client.get(url), "submit"))
@@ -86,6 +88,7 @@ def test_a_signed_version_asks_nothing(catalog, ann, sign):
     assert (load_revision().state, find_question(client)) == ("approved", None)
 
 
+@pytest.mark.long("document")
 def test_a_later_version_heads_its_review_with_a_new_answer(catalog, ann, paul, sign):
     client, url = start_with_retries(ann, "rest"), f"/integrations/{SLUG}/submit/"
     client.post(url, form(client.get(url), "submit"))
@@ -96,7 +99,7 @@ def test_a_later_version_heads_its_review_with_a_new_answer(catalog, ann, paul, 
     assert "idempotent? Yes, with the header X-Once" in read_text(summary)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_plain_form_offers_three_answers_and_changes_between_them(catalog, ann):
     start_with_retries(ann, "rest")
     pointer = load_root().descend("contracts.0").pointer
@@ -129,6 +132,7 @@ def test_submit_warns_of_own_retries_at_the_first_timeout(catalog, ann, sign, fi
             sign(Review.objects.get())
 
 
+@pytest.mark.long("document")
 def test_submit_only_warns_of_own_retries_before_the_first_signed_ones(catalog, ann, sign):
     client, url = start_with_retries(ann, "rest"), f"/integrations/{SLUG}/submit/"
     page = client.get(url)

@@ -64,6 +64,7 @@ def test_a_new_row_is_saved_with_its_first_value_and_goes_with_its_last(draft, a
         assert load_contract().errors[1].status == second_status
 
 
+@pytest.mark.long("document")
 def test_a_plain_form_keeps_the_unreadable_text_of_a_new_row(draft, ann):
     block = PlainForm(ann, ERRORS).save({"contracts.0.errors.5.status": "x!"})
     assert (block.fields["contracts.0.errors.5.status"], load_revision().etag) == ("x!", draft.etag)
@@ -76,6 +77,7 @@ def test_saving_a_contract_keeps_the_blocks_inside_it(draft, ann):
     assert load_contract() == draft.record.contracts[0].model_copy(update={"name": "refunds-api"})
 
 
+@pytest.mark.long("document")
 def test_only_a_change_of_an_approved_version_starts_a_draft(approved, ann):
     block = OpenBlock(ann, "sla").save()
     assert load_revision().state == "approved"
@@ -84,6 +86,7 @@ def test_only_a_change_of_an_approved_version_starts_a_draft(approved, ann):
     assert "sla" not in load_revision().based_on.document
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("open_block", [OpenBlock, PlainForm])
 def test_a_row_is_edited_while_someone_deletes_the_one_above(ann, ben, open_block):
     mine = open_block(ann, ERRORS)
@@ -117,6 +120,7 @@ def test_nobody_deletes_or_overwrites_what_they_have_not_seen(ann, ben, verb, ad
     assert "BENS" not in str(load_revision().document)
 
 
+@pytest.mark.long("document")
 def test_a_block_is_found_after_a_move_and_a_rename(ann, ben):
     run_command(sign_in(ben), "add", f"{CONTRACT}.operations", "GET /payments")
     mine = OpenBlock(ann, OPERATION)
@@ -127,7 +131,7 @@ def test_a_block_is_found_after_a_move_and_a_rename(ann, ben):
     assert mine.element["data-pointer"] == "contracts[cards].operations[create-payment]"
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("successor", ["", "GET /other"])
 def test_text_for_a_deleted_block_stays_and_goes_nowhere_else(ann, ben, successor):
     mine = PlainForm(ann, OPERATION)
@@ -138,6 +142,7 @@ def test_text_for_a_deleted_block_stays_and_goes_nowhere_else(ann, ben, successo
     assert "Mine." not in str(load_revision().document)
 
 
+@pytest.mark.long("document")
 def test_a_choice_only_counts_for_the_value_that_was_seen(ann, ben):
     mine, theirs = PlainForm(ann, "topology"), OpenBlock(ben, "topology")
     theirs.save({"topology.gateway": "Kong"})
@@ -156,6 +161,7 @@ def test_text_stays_when_a_review_starts_meanwhile(draft, ann):
     assert "is in review and can't be edited" in block.text
 
 
+@pytest.mark.long("document")
 def test_a_form_that_is_incomplete_or_of_another_record_changes_nothing(draft, ann):
     integrations.create(name="Other", slug="other", by=ann)
     for base in ("", "forged", PlainForm(ann, "sla", slug="other").fields["base"]):
@@ -192,6 +198,7 @@ def test_odd_text_never_breaks_a_block(draft, ann, odd):
     assert client.get(DESIGN, {"edit": odd}).status_code == 200
 
 
+@pytest.mark.long("document")
 def test_a_plain_form_goes_back_to_its_block(draft, ann):
     client = sign_in(ann)
     page = client.get(DESIGN, {"edit": "sla.support_hours"})
@@ -200,6 +207,7 @@ def test_a_plain_form_goes_back_to_its_block(draft, ann):
     assert (response["Location"], load_revision().record.sla.rto) == (f"{DESIGN}#block-sla", "PT1H")
 
 
+@pytest.mark.long("document")
 def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
     operations = [{"name": f"get-{number}", "method": "GET", "path": f"/things/{number}"} for number in range(200)]
     revisions.save(draft, {"contracts": [{"name": "api", "operations": operations}]}, by=ann, if_match=draft.etag)
@@ -209,6 +217,7 @@ def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
     assert "more than 200 items" in run_command(sign_in(ann), "add", "contracts[api].operations", "GET /x")["message"]
 
 
+@pytest.mark.long("document")
 def test_a_draft_leaves_the_header_of_a_live_integration_as_it_is(approved, ann):
     block = OpenBlock(ann, "overview").save({"overview.criticality": "critical"})
     header = parse(block.client.get(DESIGN).content).select_one(".page-head").text
@@ -243,7 +252,7 @@ def test_a_script_is_told_that_the_session_has_ended(client, draft):
     assert client.post(f"{DESIGN}save/").status_code == 302
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("url", [f"{DESIGN}save/", "/integrations/orders-to-payments/edit/yaml/"])
 def test_oversized_form_returns_413_with_a_message(draft, ann, url):
     browser = sign_in(ann)

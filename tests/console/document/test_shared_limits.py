@@ -8,7 +8,7 @@ from tests.console.document.blocks import DESIGN
 from tests.registry.services.live.live_steps import approve_next
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_document_shows_the_true_bound_of_a_shared_limit_per_second(approved, ann, sign):
     bound = f"the limit plus {USUAL_BURST} calls for each instance"
     assert bound not in text(sign_in(ann).get(DESIGN))

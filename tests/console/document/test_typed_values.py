@@ -72,6 +72,7 @@ def test_names_are_split_on_lines_commas_and_semicolons(typed):
     assert type_into("topics.0.consumer_groups", typed).stored == ("shop", "pricing")
 
 
+@pytest.mark.slow
 def test_a_name_with_a_comma_survives_a_change_of_its_list(draft, ann):
     groups = ["a, b", "c;d", "e\\,f", "g\\"]
     save_section(draft, "topics", [{"name": "a", "consumer_groups": groups}], by=ann, if_match=draft.etag)
@@ -151,6 +152,7 @@ def test_operation_path_accepts_a_method_and_full_url(draft, ann, typed, method,
     assert (operation.method or "", operation.path) == (method, path)
 
 
+@pytest.mark.slow
 def test_unknown_base_url_shows_a_fix(draft, ann):
     block = OpenBlock(ann, OPERATION).save({"contracts.0.operations.0.path": "https://wms.example.com/api/stock"})
     assert "Add https://wms.example.com under Base URLs, and write /api/stock here." in block.margin
@@ -162,6 +164,7 @@ def test_only_a_block_with_systems_offers_their_names(draft, ann):
     assert not OpenBlock(ann, "consistency").html.datalist
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["Order Service, TILL", "order-service payment-service"])
 def test_systems_of_an_event_are_typed_by_name(draft, ann, typed):
     System.objects.filter(slug="payment-service").update(name="Till")

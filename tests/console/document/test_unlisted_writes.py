@@ -12,7 +12,7 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, read_text, store
 from tests.programs import find_program
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("document")
 LINE = "nlisted writes on 30 paths are never retried."
 NEVER = {"idempotent": False, "retry": {"max_retries": 0}}
 GUARDS = [NEVER | {"operation": f"guard-{number}", "path": f"/left-out/{number}"} for number in range(30)]

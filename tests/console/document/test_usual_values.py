@@ -93,7 +93,7 @@ def test_what_is_shown_is_inserted_and_can_be_undone(client):
     assert load_revision().document == empty
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_inserted_values_never_change_by_themselves(client, ann):
     for pointer in (RETRY, BREAKER, ERRORS, "testing.scenarios", "monitoring.metrics"):
         insert_usual(client, pointer)
@@ -162,7 +162,7 @@ def test_another_company_gets_none_of_our_error_codes(client):
     assert {row.code for row in load_revision().record.contracts[0].errors} == {None}
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_topics_name_is_typed_once(catalog, ann):
     client = start(ann, "events")
     run_command(client, "add", "events", "stock.reserved")
@@ -174,7 +174,7 @@ def test_a_topics_name_is_typed_once(catalog, ann):
     assert {finding.severity for finding in revisions.list_findings(load_revision())} == {"hint"}
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_an_event_is_offered_the_webhook_of_the_one_above(catalog, ann):
     client = start(ann, "webhooks")
     run_command(client, "add", "events", "card.PAID\ncard.LOST")

@@ -76,7 +76,7 @@ def test_no_page_has_another_status_for_invalid_forms():
     assert [path for path in CONSOLE.rglob("*.py") if other_status.search(path.read_text())] == []
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.django_db
 @pytest.mark.parametrize("kind", ["operator", "architect"])
 def test_every_invalid_form_is_a_400(kind):

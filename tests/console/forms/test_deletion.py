@@ -189,7 +189,7 @@ def test_revoked_tokens_and_name_rules_are_listed(qa, catalog, ada, root, url):
     assert "Service tokens: ci" in delete_as_listed(root, url, ada)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_proposal_lists_its_open_review_and_then_its_signatures(review, ann, cora, sign):
     sign(review, "consumer_lead")
     threads.open_thread(review.revision, path="sla", text="Why?", by=cora)

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 
+import pytest
 from bs4 import BeautifulSoup
 from django.contrib.auth.models import Permission
 from django.urls import reverse
@@ -61,6 +62,7 @@ def add_awkward_rows(catalog, *, cora, paul, mia, ada):
     Environment.objects.filter(slug="production").update(second_person_above=0)
 
 
+@pytest.mark.long("authoring")
 def test_saving_unchanged_changes_nothing(catalog, cora, paul, mia, ada):
     add_awkward_rows(catalog, cora=cora, paul=paul, mia=mia, ada=ada)
     client = sign_in(ada)

@@ -84,6 +84,7 @@ def test_inbox_shows_the_proposed_value(review: Review, ann: Person, cora: Perso
     assert "Cora Cole: proposes “1”" in text(get_home_page(ann))
 
 
+@pytest.mark.slow
 def test_threads_of_approved_versions_leave_the_inbox(
     review: Review, ann: Person, ada: Person, cora: Person, sign: Callable[..., None]
 ) -> None:

@@ -44,6 +44,7 @@ def check_errors():
     return next(check.state for check in checks if check.name == "observed_errors")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("counters", "unserved", "release", "badge", "state"),
     [

@@ -22,6 +22,7 @@ def design_document():
     return build_document("first")
 
 
+@pytest.mark.long("monitoring")
 def test_each_environment_has_the_dashboard_of_its_version(approved, ann, sign):
     versions.require_promotion()
     versions.approve(build_document("second"), ann, sign)

@@ -161,7 +161,7 @@ def test_new_comments_are_marked_until_seen(by_cora: Client, review: Review, ann
 # --- signatures -----------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_an_untouched_roles_signature_is_carried_over_with_the_password(
     by_cora: Client, review: Review, ann: Person, cora: Person, sign: Callable[..., None]
 ) -> None:

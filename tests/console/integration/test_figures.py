@@ -12,6 +12,7 @@ from tests.console.integration.calling_service import service as service
 from tests.console.marks import Figure, read, read_rows, select
 
 
+@pytest.mark.slow
 @pytest.mark.quick
 def test_each_figure_stands_beside_its_signed_level(service):
     for _ in range(7):
@@ -79,6 +80,7 @@ def test_figures_of_a_service_that_stopped_reporting_are_not_known(service):
     assert service.read_badge() == []
 
 
+@pytest.mark.long("monitoring")
 def test_the_page_follows_the_chosen_environment(service):
     service.run(good=1_000, environment="staging")
     assert (service.read_badge(), service.read_badge("staging")) == ([], ["Calls work in Staging"])
@@ -151,6 +153,7 @@ class TestTwoContracts:
         document["contracts"].append(second)
         return document
 
+    @pytest.mark.long("monitoring")
     @pytest.mark.parametrize("protocol", ["rest", "websocket"])
     def test_one_contract_does_not_speak_for_the_other(self, service):
         service.run(good=100)

@@ -29,6 +29,7 @@ def read_frame(page):
     return read(page, "#current-status:not([hidden]), .page-head h1, .page-head .facts, .page-head .tabs a")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("traffic", TRAFFIC)
 def test_each_tab_has_the_header_of_the_overview(service, traffic):
     service.run(**TRAFFIC[traffic])

@@ -56,6 +56,7 @@ def load_charts(person, integration, **params):
     return sign_in(person).get(reverse("chart-data", args=[integration.slug]), {"format": "json", **params}).json()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("design_document", [build_document("orders")])
 @pytest.mark.parametrize(("minutes", "detail"), [(1, ""), (4, "4 minutes ago")])
 def test_an_older_count_of_waiting_messages_has_its_age(approved, ann, minutes, detail):
@@ -68,7 +69,7 @@ def test_an_older_count_of_waiting_messages_has_its_age(approved, ann, minutes, 
     assert [(figure.value, figure.detail) for figure in figures if figure.name == "lag"] == [("7", detail)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_samples_become_rates_percentiles_and_gaps(approved, ann, report):
     report(3, 100)
     report(2, 300, 10, breaker="open")
@@ -101,6 +102,7 @@ def test_charts_have_service_levels_and_marks(approved, just_now, ann):
     assert [mark["kind"] for mark in charts["marks"]] == ["release"]
 
 
+@pytest.mark.slow
 def test_old_points_are_deleted(report):
     report(0, 10)
     sampling.sample(at=timezone.now() + timedelta(days=2))

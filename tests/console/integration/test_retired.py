@@ -12,6 +12,7 @@ REASON = "The bank has a new API."
 OVERVIEW = f"/integrations/{SLUG}/"
 
 
+@pytest.mark.slow
 def test_the_overview_says_who_retired_it_and_what_is_served_and_used(approved, ann):
     lifecycle.retire(approved, by=ann, reason=REASON)
     page = text(sign_in(ann).get(OVERVIEW))
@@ -24,6 +25,7 @@ def test_the_overview_says_who_retired_it_and_what_is_served_and_used(approved, 
     assert "1 instance of Order Service in Production" in text(sign_in(ann).get(OVERVIEW))
 
 
+@pytest.mark.slow
 def test_another_company_does_not_see_the_reason_of_the_audit_log(approved, ann, cora):
     lifecycle.retire(approved, by=ann, reason=REASON)
     Person.objects.filter(pk=cora.pk).update(is_external=True)

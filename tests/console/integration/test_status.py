@@ -1,5 +1,6 @@
 """The header, the list and the search name a state alike."""
 
+import pytest
 from django.utils.html import strip_tags
 
 from tests import sample_data
@@ -7,6 +8,7 @@ from tests.console.browsing import markup, sign_in
 from tests.registry.services.review.signing_steps import submit
 
 
+@pytest.mark.long("monitoring")
 def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):
     browser = sign_in(ann)
 

@@ -90,6 +90,7 @@ def build_record(url, protocol, method, answer, own_answer, failures):
     return documents.parse({"contracts": [contract]})
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("protocol", "method"), [("rest", "GET"), ("rest", "PUT"), ("rest", "POST"), ("graphql", None), ("grpc", None)]
 )

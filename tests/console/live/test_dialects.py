@@ -37,6 +37,7 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
     assert "gRPC service config Supported None of these contracts" in page_text
 
 
+@pytest.mark.long("releases")
 def test_pages_default_to_the_first_production_environment(by_ann: Client, approved: Integration) -> None:
     """Pages show the first production environment, not the one that was released to last."""
     Environment.objects.create(slug="belgium", name="Belgium", position=9, is_production=True)
@@ -103,6 +104,7 @@ def test_without_environments_there_is_nothing_to_read(by_ann: Client, ann: Pers
     assert by_ann.get(reverse("dialect-file", args=["alone", "envoy"])).status_code == 404
 
 
+@pytest.mark.long("releases")
 def test_review_page_links_to_library_differences(
     client: Client, cora: Person, draft: Revision, review: Review, sign: Callable[..., None]
 ) -> None:

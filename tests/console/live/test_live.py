@@ -57,7 +57,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Any) -> Rev
     return Revision.objects.get(integration=approved, major=1, minor=1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_board_shows_each_instance_status(send_report: Any, second: Revision, mallory: Person) -> None:
     send_report("a", release=2, content_hash=second.content_hash)
     send_report("b", release=1)
@@ -84,6 +84,7 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, ma
     assert "Other settings in 2 of 5 instances" in text(sign_in(mallory).get("/problems/"))
 
 
+@pytest.mark.slow
 def test_the_first_card_says_who_has_the_version_and_who_released_it(send_report, approved, mallory):
     browser = sign_in(mallory)
     assert read(browser.get(LIVE), "#uptake") == ["1.0 is live in Production No instance is reporting"]
@@ -176,7 +177,7 @@ def test_rollback_shows_what_breaks_outside_the_settings(approved, ann, zoe, sig
     assert "Breaking" in design_changes and "GET /refunds" in design_changes
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_rollback_requires_a_reason(second: Revision, zoe: Person, approved: Integration) -> None:
     client = sign_in(zoe)
     address = f"{LIVE}roll-back/?environment=staging&to=1"
@@ -233,7 +234,7 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     assert "1.1 is live in Later already" in text(client.get(address))
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_on_call_override_is_shown_on_every_page(approved: Integration, oncall: Person, zoe: Person) -> None:
     client = sign_in(oncall)
     address = f"{LIVE}override/?environment=production"
@@ -292,7 +293,7 @@ def test_user_without_rights_cannot_release_roll_back_or_override(
         assert client.post(LIVE + address, {"reason": "x", "minutes": "60"}).status_code == 403
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_release_diff_shows_changes_from_the_previous_release(
     approved: Integration, second: Revision, ann: Person, oncall: Person
 ) -> None:
@@ -389,6 +390,7 @@ def test_one_operation_is_overridden(with_newer_settings: None, oncall: Person) 
     assert "payments-api, export" in text(client.get(reverse("override", args=[SLUG, Override.objects.get().pk])))
 
 
+@pytest.mark.slow
 def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: Any, ann: Person) -> None:
     def report_timeout(name: str, timeout_ms: int | None, ago: timedelta = timedelta()) -> None:
         send_report(name, ago, release=1, breakers={"payments-api": Breaker("closed", timezone.now(), timeout_ms)})
@@ -403,6 +405,7 @@ def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: An
     assert "its calls to" not in text(sign_in(ann).get(LIVE))
 
 
+@pytest.mark.slow
 def test_overrides_to_review_share_one_notice(approved: Integration, oncall: Person, zoe: Person) -> None:
     production = Environment.objects.get(slug="production")
     for number in range(5):

@@ -8,7 +8,7 @@ from registry.services.live import releases
 from tests.console.browsing import form, sign_in, text
 from tests.registry.services.live.live_steps import approve_next
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("releases")
 INTEGRATION = "/integrations/orders-to-payments/"
 RELEASE_URL = f"{INTEGRATION}live/release/?environment=later"
 

@@ -28,7 +28,7 @@ def render(settings, tmp_path):
     return render_markdown
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_every_page_is_reached_from_the_contents_and_no_link_is_dead(client, ann):
     client.force_login(ann)
     documents, links, waiting = {}, set[tuple[str, str, str]](), {"/manual/"}

@@ -53,6 +53,7 @@ def make_external(person):
     return sign_in(person)
 
 
+@pytest.mark.long("monitoring")
 def test_the_first_review_has_measured_values_and_keeps_them(report, ann, cora, paul, sign):
     author = start(ann, "rest")
     for calls in (300, 600):

@@ -87,7 +87,7 @@ def select_all():
     return list(Observation.objects.current().filter(state="undesigned").values_list("pk", flat=True))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
     observe(*(Calls(caller, "tax api", 90) for caller in ("cron", "shop", "till")), minutes_ago=(2, 1, 0))
     first, *others = select_all()
@@ -110,7 +110,7 @@ def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, 
     assert "The list has changed: 2 of 3 selected are no longer in it." in page and outcome in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     ada.groups.add(sample_data.get_group("lead-architects"))
     posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
@@ -129,7 +129,7 @@ def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     assert "and 1 more: Criticality is not stated." in text(page) and "2 of 2 drafted." in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     entry = Observation.objects.get(consumer="cron")
     sign_in(ann).post("/observations/decide/", {"draft": entry.pk, "consumer_team": "payments"})
@@ -140,7 +140,7 @@ def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     assert "Not approved yet" not in text(sign_in(ann).get("/problems/?source=undesigned"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_ignoring_can_be_undone(observed, ann):
     browser = sign_in(ann)
     page = browser.post("/observations/ignore/", {"ignore": Observation.objects.get(consumer="cron").pk}, follow=True)
@@ -149,7 +149,7 @@ def test_ignoring_can_be_undone(observed, ann):
     assert not NameRule.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observed, ann, cora):
     url = f"/observations/{Observation.objects.get(kind='timeout').pk}/fix/"
     assert sign_in(cora).post(url).status_code == 403
@@ -168,7 +168,7 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
     assert "Timeout below the measured p99 in Production." in review
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_monitoring_names_its_source(observed, ann, without_triggers):
     assert "Calls in the last hour" in text(sign_in(ann).get(f"{PAYMENTS}/?show=checks"))
     assert sign_in(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
@@ -194,6 +194,7 @@ def test_the_form_names_problems_and_never_shows_the_secret(ada, ann):
     assert not TelemetryServer.objects.exists()
 
 
+@pytest.mark.long("monitoring")
 def test_the_api_lists_by_traffic(observed, ann):
     browser = sign_in(ann)
     page = browser.get("/api/v1/observations?state=undesigned&size=1").json()
@@ -216,6 +217,7 @@ def test_external_people_only_see_their_own(observed, catalog):
     assert sign_in(erik).get("/observations/names/").status_code == 403
 
 
+@pytest.mark.long("monitoring")
 def test_the_page_of_a_pair_has_a_fixed_number_of_queries(observed, ada):
     browser, entry = sign_in(ada), Observation.objects.filter(state="different").earliest("pk")
     with QueryLimit(15):

@@ -64,7 +64,7 @@ def load_counted():
     return add_up(days.load(load_revision().integration, []))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_measured_timeout_is_taken_with_one_click_and_its_review_has_the_effect(author, report, paul):
     report({100: 600, 250: 396, 1_000: 4})
     assert "Proposed: 1.5 s" in read_part(author.get(f"{ADDRESS}/"), "main")
@@ -86,7 +86,7 @@ def test_the_overview_names_the_busiest_minute(author, report):
     assert "The busiest minute had about 600 calls." in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_proposal_replaces_no_value(author, report):
     report({250: 100})
     fields = take(author, "Take 400 ms as total timeout")
@@ -118,7 +118,7 @@ def test_quick_failures_do_not_shorten_the_proposal(author, report):
     assert "Take 1.5 s as total timeout" in read_part(author.get(DESIGN), "[data-measured]")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_change_shows_the_effect_in_each_environment_with_calls(author, report):
     def preview():
         typed = {"preview": "1", "timeouts.total_ms": "800"}
@@ -197,7 +197,7 @@ def test_a_sentence_for_all_environments_stands_once(author, report):
     assert read_part(author.get(f"{ADDRESS}/submit/"), "main").count("Calls are only counted by the minute") == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_the_editor_folds_measured_calls_until_they_matter(author, report, sign):
     def is_folded():
         return parse(author.get(DESIGN).content).select_one(".call-durations").find_parent("details") is not None

@@ -1,5 +1,7 @@
 """Who hears of a comment or a round, and where their link leads."""
 
+import pytest
+
 from registry.models import Notice, Person
 from registry.services.authoring import revisions
 from registry.services.notifications import mentions
@@ -58,6 +60,7 @@ def test_a_comment_reaches_the_person_who_only_started_the_draft(approved, ann, 
     assert sign_in(ann).get("/").context["tasks"] == []
 
 
+@pytest.mark.long("authoring")
 def test_each_link_names_the_round_that_its_recipient_answered(review, sign, ann, cora, paul, ivy, zoe):
     sign(review, "consumer_lead", "provider_lead", "platform")
     reviews.withdraw_signature(review, by=ivy)

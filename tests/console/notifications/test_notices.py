@@ -40,6 +40,7 @@ def by_ada(client: Client, ada: Person) -> Client:
 # --- notices --------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_notice_redirects_to_its_subject_and_is_marked_read(review: Review, by_cora: Client, paul: Person) -> None:
     html = get_html(by_cora.get("/notices/", follow=True))
     assert "To sign: Orders to payments 0.1" in html
@@ -68,6 +69,7 @@ def test_all_notices_are_marked_at_once(review: Review, by_cora: Client) -> None
     assert not Notice.objects.filter(person__username="cora", read_at__isnull=True).exists()
 
 
+@pytest.mark.slow
 def test_mail_is_switched_off_and_on(by_cora: Client, cora: Person) -> None:
     edit(by_cora, "/account/mail/", {"news_mail": "at_once"}, page="/account/")
     cora.refresh_from_db()
@@ -91,6 +93,7 @@ def build_absence_form(to: Person, **given: str) -> dict[str, str]:
     return defaults | given
 
 
+@pytest.mark.slow
 def test_delegation_is_created_and_ended(by_cora: Client, cora: Person, mia: Person) -> None:
     response = by_cora.post("/account/away/", build_absence_form(mia), follow=True)
     last_day = timezone.now() + timedelta(days=6)
@@ -139,6 +142,7 @@ RULE = {"name": "Small changes", "weight": "10", "within": ["monitoring"], "thre
 MINIMUMS = {"author": "1", "consumer_lead": "0", "provider_lead": "0", "platform": "1", "approver": "1"}
 
 
+@pytest.mark.slow
 def test_administrator_edits_approval_rules_that_everyone_can_read(
     by_ada: Client, cora: Person, client: Client
 ) -> None:
@@ -177,6 +181,7 @@ def test_invalid_approval_rule_shows_field_errors(by_ada: Client, overrides: dic
 # --- webhooks -------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_webhooks_secret_is_shown_once(by_ada: Client) -> None:
     response = by_ada.post("/webhooks/new/", WEBHOOK)
     assert "whsec_" in get_html(response)
@@ -189,12 +194,14 @@ def test_a_webhooks_secret_is_shown_once(by_ada: Client) -> None:
     assert webhook.name == "Pipeline"
 
 
+@pytest.mark.slow
 def test_webhook_without_https_is_refused(by_ada: Client) -> None:
     response = by_ada.post("/webhooks/new/", WEBHOOK | {"url": "http://hooks.example.com/registry"})
     assert response.status_code == 400
     assert "Is not https" in get_html(response)
 
 
+@pytest.mark.slow
 def test_internal_webhook_address_is_refused_at_delivery(
     review: Review, by_ada: Client, sign: Any, settings: Any
 ) -> None:

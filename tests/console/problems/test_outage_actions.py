@@ -56,6 +56,7 @@ def list_actions(person):
     return [action.label for action in card.rows[0].actions]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("minutes", "reports"), [(2, 1), (2.5, 2)])
 def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes, reports):
     service.run(2, good=240)
@@ -68,6 +69,7 @@ def test_each_button_says_its_effect_in_calls(service, oncall, mallory, minutes,
     assert (list_actions(oncall), list_actions(mallory)) == (["Stop retries", "Open the breaker"], [])
 
 
+@pytest.mark.long("monitoring")
 def test_calls_from_before_an_override_say_nothing_about_the_next_one(service, oncall):
     service.run(2, bad=90)
     browser = sign_in(oncall)
@@ -103,6 +105,7 @@ def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
     assert list_actions(oncall) == ["Close the breaker", "Keep the breaker open", "End override"]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("minutes", [3, 3.5])
 def test_an_action_has_its_figures_before_and_since(service, oncall, minutes):
     service.run(minutes, "open", bad=20, rejected=220)
@@ -162,6 +165,7 @@ class TestPaging:
         document["monitoring"] = {"alert_routes": [{"condition": "all", "channel": channel, "target": "checkout"}]}
         return document
 
+    @pytest.mark.long("monitoring")
     @pytest.mark.parametrize(
         ("channel", "words"), [("slack", "Nobody is paged"), ("pagerduty", "Alerts are not set up")]
     )

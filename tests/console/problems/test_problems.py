@@ -38,7 +38,7 @@ def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     assert "SDKs 1" in read_rows(browser.get(f"/problems/{link['href']}"), "unset")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("last_minute", "expected"),
     [((300, 0, "open"), "Breaker open"), ((300, 60, "closed"), "20 % failed"), ((300, 33, "closed"), "11 % failed")],
@@ -57,7 +57,7 @@ def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, las
     assert card.title not in text(sign_in(mallory).get("/"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (300, 0, "open"))
     browser, pages = sign_in(oncall), (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/live/")
@@ -98,12 +98,14 @@ def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
     assert "Payment Service fail" not in text(sign_in(oncall).get("/"))
 
 
+@pytest.mark.slow
 def test_an_outage_ends_when_calls_work_again(approved, oncall):
     report_minutes((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
     assert list_cards(oncall) == [] and "The latest calls are better." in text(sign_in(oncall).get("/problems/"))
     assert not select(sign_in(oncall).get(f"/integrations/{SLUG}/"), ".outage")
 
 
+@pytest.mark.slow
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
     report_minutes((100, 0, "open"), environment="staging")
     (card,) = list_cards(oncall, "others")
@@ -141,6 +143,7 @@ def test_instances_without_the_served_settings_are_listed(approved, mallory, fie
     assert list_rows(mallory) == [expected]
 
 
+@pytest.mark.slow
 def test_an_instance_may_be_behind_for_two_minutes(approved, oncall, catalog, without_triggers):
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     overrides.begin(approved, catalog.environments["production"], patch=patch, reason="Drill", minutes=30, by=oncall)
@@ -161,6 +164,7 @@ def test_the_number_of_queries_is_constant(approved, oncall):
         browser.get("/problems/")
 
 
+@pytest.mark.slow
 def test_external_people_only_see_their_own_problems(approved):
     report_minutes((100, 0, "open"))
     send_report("b", release=None)
@@ -191,7 +195,7 @@ def test_alerts_and_differences_of_an_outage_are_no_rows_of_their_own(approved, 
     assert not select(page, ".outage .menu"), "no SDK would follow an override"
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_an_outage_names_its_timeout_and_the_release_before_it(approved, ann, zoe, oncall, sign):
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     report_minutes((35, 35, "closed"), timeouts=35)
@@ -209,12 +213,14 @@ def test_the_end_of_an_override_that_answered_an_outage_is_no_suspect(approved, 
     assert [card.outage.changes for card in list_cards(oncall)] == [[]]
 
 
+@pytest.mark.slow
 def test_a_breaker_is_open_since_its_first_opening(approved, oncall):
     this_minute = report_minutes((9, 0, "open"), (9, 0, "closed"), (9, 0, "open"), (9, 0, "half_open"), (9, 0, "open"))
     assert list_cards(oncall)[0].outage.since.replace(second=0, microsecond=0) == this_minute - timedelta(minutes=2)
     assert "Breaker open in 1 instance for 2" in text(sign_in(oncall).get(f"/integrations/{SLUG}/live/"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lifetime_s", "features", "is_listed"), [(3_000, ["last-report"], False), (5, [], False), (3_000, [], True)]
 )
@@ -225,6 +231,7 @@ def test_a_script_that_ended_is_no_problem(approved, oncall, lifetime_s, feature
     assert ("Silent" in text(sign_in(oncall).get(f"/integrations/{SLUG}/live/"))) == (not features)
 
 
+@pytest.mark.long("monitoring")
 def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, oncall):
     report_minutes((100, 100, "closed"), environment="staging")
     report_minutes((100, 50, "closed"))
@@ -238,6 +245,7 @@ def test_a_provider_that_fails_in_two_environments_is_one_problem(approved, onca
     assert list_rows(oncall, section="broken_rows") == []
 
 
+@pytest.mark.slow
 def test_an_alert_that_outlasts_its_outage_is_not_red(approved, oncall):
     create_alert(approved, "IntegrationErrorBudget1h", hours=0)
     assert len(list_rows(oncall, section="broken_rows")) == 1

@@ -39,6 +39,7 @@ def test_an_adopted_design_has_headroom_and_alerts_its_team(ann, cora, contact, 
     assert [finding.code for finding in findings if finding.severity != "hint" and "monitoring" in finding.path] == []
 
 
+@pytest.mark.long("review")
 def test_each_person_signs_all_with_one_password(ann, cora, paul, ivy, zoe):
     bank, *others = adopt(ann, "bank", "post", "tax")
     draft = bank.revisions.get()

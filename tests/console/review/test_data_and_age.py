@@ -71,7 +71,7 @@ def test_other_classifications_need_no_privacy(draft, ada, ann):
     assert "privacy" not in states.submit(draft, by=ann).requirement["minimums"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_the_owner_is_asked_once_and_confirms_from_the_inbox(approved, ada, ann, without_triggers):
     without_triggers("UPDATE registry_revision SET approved_at = now() - interval '13 months'")
     organisation.set_review_periods({"low": 12}, by=ada)

@@ -155,6 +155,7 @@ def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(a
     assert read_text(page.find(id="changes")).startswith("1 change since you returned it")
 
 
+@pytest.mark.slow
 def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora):
     document = sample_data.build_document()
     policy = document["contracts"][0]["policy"]
@@ -170,6 +171,7 @@ def test_a_first_version_begins_with_who_why_and_the_worst_case(draft, ann, cora
     assert document["overview"]["purpose"] in opening
 
 
+@pytest.mark.slow
 def test_without_stated_retries_no_worst_case_is_claimed(draft, ann, cora):
     document = sample_data.build_document()
     del document["contracts"][0]["policy"]

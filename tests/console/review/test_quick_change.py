@@ -53,6 +53,7 @@ def with_own_policies(approved: Integration, ann: Person, sign: Any) -> None:
     approve_next(approved, ann, sign, change)
 
 
+@pytest.mark.long("review")
 def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Person) -> None:
     client = sign_in(ann)
     posted = fill(client, FASTER)
@@ -66,6 +67,7 @@ def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Pers
     assert list(kinds)[-4:] == ["revision.started", "revision.saved", "revision.submitted", "review.signed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("values", "message"),
     [
@@ -95,6 +97,7 @@ def test_the_same_value_in_another_unit_is_no_change(approved: Integration, ann:
     assert "No value is different." in text(client.post(CHANGE, fill(client, same)))
 
 
+@pytest.mark.slow
 def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: Person, sign: Any) -> None:
     client = sign_in(ann)
     posted = fill(client, FASTER)
@@ -105,6 +108,7 @@ def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: 
     assert (load_newest_policy().retry.max_retries, load_newest_policy().timeouts.connect_ms) == (1, 321)
 
 
+@pytest.mark.slow
 def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integration, ann: Person) -> None:
     client = sign_in(ann)
     response = client.post(CHANGE, fill(client, {"retry.jitter": "none"}))
@@ -113,6 +117,7 @@ def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integrati
     assert SIGNED["change_note"] in Review.objects.get(state="open").justifications.values()
 
 
+@pytest.mark.slow
 def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Person, sign: Any) -> None:
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(jitter="none"))
     client = sign_in(ann)
@@ -120,6 +125,7 @@ def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Pe
     assert "It is a test." in Review.objects.get(state="open").justifications.values()
 
 
+@pytest.mark.long("review")
 def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Person, ada: Person) -> None:
     ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
@@ -129,12 +135,14 @@ def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Pers
     assert load_served()["operations"][0]["retry"]["delays_ms"] == [50, 60]
 
 
+@pytest.mark.long("review")
 def test_more_retries_than_delays_are_explained(with_own_policies: None, ann: Person) -> None:
     client = sign_in(ann)
     previewed = form(client.post(CHANGE, fill(client, {"retry.max_retries": "3", "preview": "1"})))
     assert "2 delays for 3 retries. Enter a delay for each retry" in text(client.post(CHANGE, previewed | SIGNED))
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("environment", "scope", "timeouts_ms"),
     [("staging", "Changes only in Staging", (500, 321)), ("production", "change for Staging", (321, 444))],
@@ -149,6 +157,7 @@ def test_an_environment_keeps_or_changes_its_own_value(
     assert (policy.timeouts.connect_ms, policy.environments[0].timeouts.connect_ms) == timeouts_ms
 
 
+@pytest.mark.long("review")
 def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
     client, address = sign_in(ann), f"{CHANGE}&operation=export"
     client.post(address, fill(client, FASTER, address))
@@ -156,6 +165,7 @@ def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
     assert (policy.timeouts.connect_ms, policy.operations[0].timeouts.connect_ms) == (500, 321)
 
 
+@pytest.mark.slow
 def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann: Person) -> None:
     client = sign_in(ann)
     posted = fill(client, FASTER)
@@ -166,6 +176,7 @@ def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann:
     assert (Revision.objects.latest("number").state, load_newest_policy().timeouts.connect_ms) == ("draft", 321)
 
 
+@pytest.mark.slow
 def test_a_review_leaves_no_form_but_names_the_ways(approved: Integration, ann: Person) -> None:
     client = sign_in(ann)
     stale = fill(client, {"retry.max_retries": "1"})
@@ -176,6 +187,7 @@ def test_a_review_leaves_no_form_but_names_the_ways(approved: Integration, ann: 
     assert (response.status_code, "You typed “1”" in text(response)) == (409, True)
 
 
+@pytest.mark.slow
 def test_nothing_is_added_to_a_draft_that_renamed_the_contract(approved: Integration, ann: Person) -> None:
     client, draft = sign_in(ann), revisions.start_draft(approved, by=ann)
     contracts = [draft.document["contracts"][0] | {"name": "charges-api"}]
@@ -184,6 +196,7 @@ def test_nothing_is_added_to_a_draft_that_renamed_the_contract(approved: Integra
     assert "renamed or removed" in page and "Add to the draft" not in page
 
 
+@pytest.mark.slow
 def test_beside_a_draft_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
     ann.groups.add(sample_data.get_group("on-call"))
     client, override = sign_in(ann), f"{LIVE}override/?environment=production"
@@ -202,6 +215,7 @@ def test_query_count_and_access(approved: Integration, ann: Person, oncall: Pers
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
 
 
+@pytest.mark.slow
 def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall: Person) -> None:
     integration, production = Integration.objects.get(), Environment.objects.get(slug="production")
     parts = {"timeouts": {"connect_ms": 321}, "operations": {"export": {"retry": {"max_retries": 1}}}}
@@ -219,6 +233,7 @@ def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall
     assert load_served("staging")["retry"]["delays_ms"] == [100]
 
 
+@pytest.mark.slow
 def test_a_refused_override_does_not_look_like_success(approved: Integration, oncall: Person) -> None:
     client, address = sign_in(oncall), f"{LIVE}override/?environment=production"
     page = text(client.post(address, form(client.get(address)) | {"retry.max_retries": "0"}))
@@ -228,6 +243,7 @@ def test_a_refused_override_does_not_look_like_success(approved: Integration, on
     assert not Override.objects.exists()
 
 
+@pytest.mark.long("review")
 def test_a_change_is_not_promised_to_an_environment_that_stays_rolled_back(approved, ann, zoe, sign):
     first = Release.objects.get(environment__slug="production")
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
@@ -238,6 +254,7 @@ def test_a_change_is_not_promised_to_an_environment_that_stays_rolled_back(appro
     assert "Production gets" not in page
 
 
+@pytest.mark.long("review")
 def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     approved: Integration, ann: Person, zoe: Person, sign: Any
 ) -> None:
@@ -254,6 +271,7 @@ def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     assert "Make the rollback permanent" not in text(client.get(LIVE))
 
 
+@pytest.mark.long("review")
 def test_an_open_review_is_named_as_the_obstacle_to_keeping_a_roll_back(approved, ann, zoe, sign):
     first = Revision.objects.get()
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
@@ -265,6 +283,7 @@ def test_an_open_review_is_named_as_the_obstacle_to_keeping_a_roll_back(approved
     assert "To keep the older values for good, withdraw the open review" in text(client.get(LIVE))
 
 
+@pytest.mark.slow
 def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, ann):
     client = sign_in(ann)
     assert "Signatures: Author, Consumer team lead" in text(client.get(CHANGE))
@@ -272,6 +291,7 @@ def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, an
     assert (load_newest_policy().timeouts.read_ms, load_newest_policy().retry.attempt_timeout_ms) == (1_900, 1_900)
 
 
+@pytest.mark.long("review")
 def test_the_diagram_shows_what_a_rolled_back_environment_serves(approved, ann, zoe, sign):
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
     sign_in(zoe).post(
@@ -283,6 +303,7 @@ def test_the_diagram_shows_what_a_rolled_back_environment_serves(approved, ann, 
     assert ">1 retry<" in sign_in(ann).get(f"{overview}staging").text
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("is_published", [False, True])
 def test_a_roll_back_is_shown_after_an_override_until_it_is_undone(approved, ann, zoe, oncall, sign, is_published):
     first = approved.releases.get(environment__slug="production")

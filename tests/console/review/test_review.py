@@ -36,6 +36,7 @@ def save_section(draft: Revision, section: str, value: Any, *, by: Person) -> Re
 # --- submitting -------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_submit_page_lists_the_required_signers(draft: Revision, ann: Person, zoe: Person) -> None:
     browser = sign_in(ann)
     with QueryLimit(20):
@@ -53,6 +54,7 @@ def test_a_role_nobody_can_sign_is_named_before_submission(draft: Revision, ann:
     )
 
 
+@pytest.mark.slow
 def test_submitting_freezes_the_draft_and_leads_to_the_review(draft: Revision, ann: Person) -> None:
     browser = sign_in(ann)
     response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First version"}, follow=True)
@@ -61,6 +63,7 @@ def test_submitting_freezes_the_draft_and_leads_to_the_review(draft: Revision, a
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
 
 
+@pytest.mark.slow
 def test_errors_lead_to_their_field_and_stop_submission(draft: Revision, ann: Person) -> None:
     save_section(draft, "overview", {}, by=ann)
     browser = sign_in(ann)
@@ -103,6 +106,7 @@ def test_submission_requires_a_change_note(draft: Revision, ann: Person) -> None
     assert "The note is missing. Write a few words." in text(response)
 
 
+@pytest.mark.slow
 def test_a_draft_saved_meanwhile_is_not_submitted_unread(draft: Revision, ann: Person) -> None:
     browser = sign_in(ann)
     typed = form(browser.get(SUBMIT), "submit") | {"change_note": "First"}
@@ -144,7 +148,7 @@ def list_offered_roles(page: Any) -> list[str]:
     return re.findall(r'/review/sign/(\w+)/\?seen=[0-9a-f]{64}"', page.content.decode())
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_each_person_is_offered_the_role_they_hold(
     review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:
@@ -187,6 +191,7 @@ def test_anonymous_user_is_redirected_to_sign_in(client: Client, review: Review,
         assert (response.status_code, response["Location"].split("?")[0]) == (302, "/sign-in/")
 
 
+@pytest.mark.slow
 def test_changes_are_requested_with_a_comment(review: Review, cora: Person, ann: Person, sign: Signs) -> None:
     sign(review, "author")
     browser = sign_in(cora)
@@ -201,6 +206,7 @@ def test_changes_are_requested_with_a_comment(review: Review, cora: Person, ann:
     assert "Void: Changes requested by Cora Cole" in page
 
 
+@pytest.mark.slow
 def test_the_author_withdraws_with_a_reason(review: Review, ann: Person) -> None:
     browser = sign_in(ann)
     browser.post(REVIEW, {"act": "withdraw", "words": "One field is wrong.", "review": str(review.pk)})
@@ -219,6 +225,7 @@ def test_invalid_review_actions_change_nothing(review: Review, ann: Person, post
     assert Review.objects.get(pk=review.pk).is_open
 
 
+@pytest.mark.long("review")
 def test_older_rounds_stay_visible_with_their_void_signatures(
     review: Review, draft: Revision, ann: Person, sign: Signs
 ) -> None:
@@ -237,6 +244,7 @@ def test_older_rounds_stay_visible_with_their_void_signatures(
     assert browser.get(REVIEW, {"version": "\x00"}).status_code == 404
 
 
+@pytest.mark.slow
 def test_an_ended_round_shows_the_reviewed_version(review: Review, draft: Revision, ann: Person, sign: Signs) -> None:
     sign(review, "author")
     reviews.withdraw(review, by=ann, reason="Again, better")
@@ -268,6 +276,7 @@ def test_new_round_shows_void_signatures_and_reason_to_sign_again(
     assert "which your role covers" not in text(sign_in(cora).get(REVIEW))
 
 
+@pytest.mark.slow
 def test_changes_are_shown_against_the_revision_in_force(approved: Integration, ann: Person, cora: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
     contracts = sample_data.build_document()["contracts"]
@@ -323,7 +332,7 @@ def test_submit_shows_a_change_with_what_it_makes_worse(approved: Integration, a
 # --- signing ----------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_fifth_signature_approves_and_releases_the_version(
     review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person
 ) -> None:
@@ -350,6 +359,7 @@ def test_sign_page_shows_the_statement_and_hash(review: Review, cora: Person) ->
     assert "After you, 4 signatures are still missing before it is approved." in page
 
 
+@pytest.mark.slow
 def test_a_wrong_password_signs_nothing(review: Review, cora: Person) -> None:
     browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead")))
@@ -360,6 +370,7 @@ def test_a_wrong_password_signs_nothing(review: Review, cora: Person) -> None:
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.long("review")
 def test_signing_is_refused_if_the_text_changed_meanwhile(
     review: Review, draft: Revision, ann: Person, cora: Person
 ) -> None:
@@ -378,6 +389,7 @@ def test_signing_is_refused_if_the_text_changed_meanwhile(
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.slow
 def test_signing_is_refused_if_a_new_round_started(review: Review, draft: Revision, ann: Person, cora: Person) -> None:
     browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}
@@ -391,6 +403,7 @@ def test_signing_is_refused_if_a_new_round_started(review: Review, draft: Revisi
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_review_that_ended_meanwhile_is_not_signed(review: Review, ann: Person, cora: Person) -> None:
     browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}
@@ -400,6 +413,7 @@ def test_a_review_that_ended_meanwhile_is_not_signed(review: Review, ann: Person
     assert "This review has ended: withdrawn by Ann Archer" in text(response)
 
 
+@pytest.mark.slow
 def test_nobody_signs_twice(review: Review, cora: Person, sign: Signs) -> None:
     browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}
@@ -424,7 +438,7 @@ def test_nothing_is_signed_before_a_review(draft: Revision, cora: Person) -> Non
     assert sign_in(cora).get(build_sign_url("consumer_lead")).status_code == 404
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_open_threads_hide_the_password_field_from_the_last_signer(
     review: Review, cora: Person, zoe: Person, sign: Signs
 ) -> None:
@@ -438,12 +452,14 @@ def test_open_threads_hide_the_password_field_from_the_last_signer(
     assert 'name="password"' in browser.get(build_sign_url("approver")).content.decode()
 
 
+@pytest.mark.slow
 def test_sign_action_comes_first_in_the_sidebar(review: Review, cora: Person, mallory: Person) -> None:
     side = sign_in(cora).get(REVIEW).content.decode().split('<aside class="side">')[1]
     assert side.index("/review/sign/consumer_lead/") < side.index('id="signatures"')
     assert f"{REVIEW}sign/" not in sign_in(mallory).get(REVIEW).content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_from_earlier_release", [False, True])
 def test_a_statement_that_changed_since_the_page_is_not_signed(review, cora, monkeypatch, is_from_earlier_release):
     browser, url = sign_in(cora), build_sign_url("consumer_lead")

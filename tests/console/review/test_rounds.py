@@ -21,7 +21,7 @@ def list_new_values(page):
     return {read_text(mark) for mark in parse(page.content).select("#document ins")}
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("answer", ["signed", "returned", "opened"])
 def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
     browser = sign_in(cora)
@@ -61,7 +61,7 @@ def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, si
     assert read_text(parse(browser.get(REVIEW, {"since": since}).content).find(id="changes")) == "First version"
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_changed_api_description_is_named_although_the_record_is_the_same(review, ann, cora):
     def import_description(version):
         content = f"openapi: 3.0.3\ninfo: {{title: Payments, version: '{version}'}}\npaths: {{/ping: {{get: {{}}}}}}"

@@ -38,6 +38,7 @@ def read_settings(slug="production"):
     return json.loads(bytes(Release.objects.filter(environment__slug=slug).latest("number").body))
 
 
+@pytest.mark.long("review")
 def test_the_release_page_says_that_it_undoes_a_roll_back(client, changed, ann, zoe, sign):
     roll_back(zoe)
     sign(submit(start_draft(ann), ann))
@@ -48,6 +49,7 @@ def test_the_release_page_says_that_it_undoes_a_roll_back(client, changed, ann, 
     assert "Release 1.2 and undo the rollback" in page
 
 
+@pytest.mark.long("review")
 def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, ann, zoe, sign):
     roll_back(zoe)
     draft = start_draft(ann)
@@ -74,6 +76,7 @@ def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, 
     assert read_settings()["revision"] == "1.4"
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("edits", "version"),
     [
@@ -88,6 +91,7 @@ def test_only_a_change_of_all_rolled_back_values_ends_a_roll_back(changed, ann, 
     assert read_settings()["revision"] == version
 
 
+@pytest.mark.long("review")
 def test_pages_have_a_fixed_number_of_queries(client, changed, ann, zoe):
     roll_back(zoe)
     submit(start_draft(ann), ann)
@@ -96,6 +100,7 @@ def test_pages_have_a_fixed_number_of_queries(client, changed, ann, zoe):
         client.get(SIGN)
 
 
+@pytest.mark.long("review")
 def test_a_roll_back_outlasts_an_override_and_a_restore(changed, ann, zoe, oncall, sign):
     roll_back(zoe)
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
@@ -105,6 +110,7 @@ def test_a_roll_back_outlasts_an_override_and_a_restore(changed, ann, zoe, oncal
     assert read_settings()["revision"] == "1.0"
 
 
+@pytest.mark.long("review")
 def test_a_rollout_that_was_rolled_back_is_not_repeated(client, changed, ann, zoe, sign):
     rollouts.roll_back(Fleet(zoe).start(), by=zoe, note="Errors rose")
     review = submit(start_draft(ann), ann)
@@ -125,6 +131,7 @@ def test_signers_see_that_the_approval_ends_a_rollout_and_a_schedule(client, cha
     assert "Connect timeout 500 ms 600 ms" in page
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("name", "sentence"),
     [("payments-api", "override in Production stays until"), ("payments", "override in Production ends")],
@@ -141,6 +148,7 @@ def test_signers_see_what_happens_to_an_override(client, changed, ann, zoe, onca
     assert ("override" in read_settings()) == (name == "payments-api")
 
 
+@pytest.mark.long("review")
 def test_an_environment_that_awaits_promotion_shows_all_it_lacks(client, approved, ann, zoe, sign):
     Environment.objects.filter(slug="production").update(
         release_policy="promote", promoted_from=get_environment("staging")
@@ -153,6 +161,7 @@ def test_an_environment_that_awaits_promotion_shows_all_it_lacks(client, approve
     assert "Connect timeout 500 ms 700 ms" in page
 
 
+@pytest.mark.long("review")
 def test_a_roll_back_after_the_page_was_opened_refuses_the_signature(client, changed, ann, zoe, sign):
     sign(submit(start_draft(ann, connect_ms=600, total_ms=9_500), ann), *FIRST_ROLES)
     client.force_login(zoe)
@@ -167,6 +176,7 @@ def test_a_roll_back_after_the_page_was_opened_refuses_the_signature(client, cha
     assert read_settings()["revision"] == "1.2"
 
 
+@pytest.mark.long("review")
 def test_the_forms_of_the_submit_and_review_pages_sign_after_a_roll_back(client, changed, ann, cora, zoe):
     roll_back(zoe)
     start_draft(ann)
@@ -181,6 +191,7 @@ def test_the_forms_of_the_submit_and_review_pages_sign_after_a_roll_back(client,
     assert {sign_off.role for sign_off in Review.objects.open().get().sign_offs.all()} == {"author", "consumer_lead"}
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("rolled_back_in", ["production", "staging"])
 def test_a_scheduled_release_does_not_undo_a_later_roll_back(changed, ann, zoe, sign, rolled_back_in):
     Environment.objects.filter(slug="production").update(
@@ -196,6 +207,7 @@ def test_a_scheduled_release_does_not_undo_a_later_roll_back(changed, ann, zoe, 
     assert schedules.release_due(at=due_at) == 1
 
 
+@pytest.mark.long("review")
 def test_publishing_releases_the_version_that_the_page_showed(client, changed, ann, zoe, sign):
     roll_back(zoe)
     client.force_login(zoe)

@@ -69,6 +69,7 @@ def test_a_registry_that_was_started_empty_never_gets_the_demo(db, settings, tmp
     assert not prepare.wants_demo()
 
 
+@pytest.mark.slow
 def test_the_set_up_page_prepares_the_registry_and_its_first_author(founder):
     assert founder.get("/").url == "/set-up/"
     with QueryLimit(10):
@@ -103,6 +104,7 @@ def test_an_existing_installation_is_not_asked_to_set_up(catalog, ada):
     assert browser.get("/set-up/")["Location"] == "/organisation/"
 
 
+@pytest.mark.slow
 def test_the_set_up_list_is_for_administrators_and_can_be_hidden(set_up):
     assert "Invite people Give them roles" in text(set_up.get("/"))
     colleague = sign_in(sample_data.create_person("bob", "Bob Brown"))
@@ -112,6 +114,7 @@ def test_the_set_up_list_is_for_administrators_and_can_be_hidden(set_up):
     assert "Set up Acme" not in text(set_up.post("/set-up/hide/", follow=True))
 
 
+@pytest.mark.slow
 def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, settings):
     Organisation.objects.create(pk=1, name="Acme", shows_set_up_list=True)
     browser = sign_in(ada)
@@ -132,6 +135,7 @@ def test_an_invitation_without_a_mail_server_says_where_it_is(set_up, settings, 
     assert f"No mail server is set up (EMAIL_URL), so the invitation is written to a file in {tmp_path}." in text(page)
 
 
+@pytest.mark.slow
 def test_the_organisation_page_changes_the_mode(set_up):
     with QueryLimit(10):
         set_up.get("/organisation/")
@@ -139,6 +143,7 @@ def test_the_organisation_page_changes_the_mode(set_up):
     assert "Who signs Author and one approver" in text(page)
 
 
+@pytest.mark.slow
 def test_the_name_and_the_review_mode_are_saved_apart(set_up):
     edit(set_up, "/approval-rules/mode/", {"review_mode": "five_roles"}, page="/approval-rules/")
     edit(set_up, "/organisation/", {"name": "Renamed"})
@@ -160,6 +165,7 @@ def test_review_dates_are_set_among_the_review_settings(set_up):
 # --- the first integration --------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_new_integration_adds_its_systems_and_teams(set_up):
     page = set_up.post(NEW, SIDES, follow=True)
     assert "Added to the catalog: team Shop, system Web shop and external system Stripe." in text(page)
@@ -200,6 +206,7 @@ def test_the_address_of_files_is_their_location(set_up):
     assert Revision.objects.get().record.contracts[0].definition.location == "sftp://files.example.com/out"
 
 
+@pytest.mark.slow
 def test_events_are_named_from_publisher_to_reader(set_up):
     set_up.post(NEW, {"consumer": "Loyalty", "provider": "Web shop", "provider_team": "Shop", "start": "events"})
     assert Integration.objects.values_list("name", "slug").get() == ("Web shop to Loyalty", "web-shop-to-loyalty")

@@ -11,6 +11,7 @@ pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
 REPORTED_WITHIN_S = 120
 
 
+@pytest.mark.long("kills")
 @pytest.mark.parametrize(
     "behaviour", ["hang", *(pytest.param(name, marks=pytest.mark.long("kills")) for name in ("refuse", "nonsense"))]
 )

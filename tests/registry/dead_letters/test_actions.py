@@ -35,6 +35,7 @@ def source(approved: Integration, ops_on_call: Person) -> DeadLetterSource:
     )
 
 
+@pytest.mark.slow
 def test_parked_and_archived_letters_can_be_reopened(source: DeadLetterSource, ops_on_call: Person) -> None:
     keys = [factories.create_letter(source).pk for _ in range(3)]
     factories.park(*source.letters.filter(pk__in=keys[:2]), by=ops_on_call)

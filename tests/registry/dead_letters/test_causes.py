@@ -134,7 +134,7 @@ def test_the_root_and_first_own_frame_are_found_in_dotnet_and_node(stack, error_
     assert (root.error_class, root.frames[0]) == (error_class, frame)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.usefixtures("ann_in_team")
 def test_causes_are_sorted_by_open_messages_and_show_an_example_to_readers(source, ann, mallory, oncall):
     bookings = collect(source, 0, 0, 0)
@@ -152,6 +152,7 @@ def test_causes_are_sorted_by_open_messages_and_show_an_example_to_readers(sourc
     assert page.index("IllegalStateException") < page.index("BookingNotFoundException")
 
 
+@pytest.mark.slow
 def test_merged_causes_take_future_messages_until_they_are_separated(source, oncall, mallory):
     first, second = (letter.group for letter in collect(source, 0, 1))
     with pytest.raises(NotAllowed):

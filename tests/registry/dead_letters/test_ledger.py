@@ -42,6 +42,7 @@ def source(approved: Integration, ops: Person) -> DeadLetterSource:
     return letters.create_source(approved, letters.create_broker(production), by=ops)
 
 
+@pytest.mark.slow
 def test_concurrent_moves_apply_only_once(source: DeadLetterSource, ops: Person) -> None:
     letter = letters.create_letter(source)
     stale = DeadLetter.objects.get(pk=letter.pk)

@@ -268,7 +268,7 @@ def test_resending_beyond_the_design_is_graded_at_least_once(approved: Integrati
     assert get_policy_and_grade(source) == ("hold", "hold and ask")
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_guarantee_follows_the_design_served_in_the_sources_environment(
     approved: Integration, production: Environment, ann: Person, sign: Any, without_triggers: Callable[[str], None]
 ) -> None:

@@ -64,6 +64,7 @@ def test_operations_that_end_like_one_with_a_policy_are_served_apart() -> None:
     assert compile_settings(extract_served_part(record, "production"), "production") == settings
 
 
+@pytest.mark.slow
 def test_other_operations_never_make_a_release_too_large() -> None:
     operations = [{"name": f"o{number}", "path": f"/{'ü' * 150}/{number}/payments/7"} for number in range(150)]
     record = build_record({"operation": "get", "retry": {"max_retries": 0}}, operations=OPERATIONS + operations)

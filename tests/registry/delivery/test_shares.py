@@ -98,7 +98,7 @@ def test_overloaded_fleet_with_recycled_workers_uses_its_limit(limit: Limit, ove
     assert min(fleet.count_calls(70, 200)) >= 0.8 * per_minute
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_overloaded_fleet_keeps_to_a_limit_per_second() -> None:
     fleet = Fleet(replace(SECOND, calls=100))
     start_workers(fleet, 8, 300)

@@ -278,7 +278,7 @@ def describe_definition_change(path: tuple[str | int, ...], to: str) -> list[str
     return describe_consequences(documents.parse(DEFINED), documents.parse(new))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.large_input
 def test_oversized_definitions_are_reported_as_not_compared() -> None:
     messages = "".join(f"message A{n} {{ string a = 1; }}" for n in range(6_000))

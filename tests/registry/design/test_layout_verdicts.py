@@ -74,6 +74,7 @@ def read_with_old_layout(old_fields, new_fields, rng):
     return "harmless" if len(line) == reader.size else "not_compared"
 
 
+@pytest.mark.long("review")
 def test_the_verdict_is_what_happens_to_a_reader():
     outcomes: Counter[tuple[str, str]] = Counter()
     for seed in range(400):

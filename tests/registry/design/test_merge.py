@@ -125,6 +125,7 @@ def test_two_conflicts_never_share_a_path() -> None:
     assert len(paths) == len(set(paths)) == 2
 
 
+@pytest.mark.long("authoring")
 @given(records(), records(), records())
 def test_merge_takes_one_sided_changes_and_reports_conflicts(
     base: DesignRecord, ours: DesignRecord, theirs: DesignRecord
@@ -138,6 +139,7 @@ def test_merge_takes_one_sided_changes_and_reports_conflicts(
     assert all(conflict.mine != conflict.theirs for conflict in merged.conflicts)
 
 
+@pytest.mark.long("authoring")
 @given(records(), records(), st.data())
 def test_merge_loses_no_value_without_a_conflict(base: DesignRecord, theirs: DesignRecord, data: st.DataObject) -> None:
     """If I change one field, my value is either in the result or in a conflict."""

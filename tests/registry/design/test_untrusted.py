@@ -31,12 +31,14 @@ JSON_VALUES = st.recursive(
 )
 
 
+@pytest.mark.long("authoring")
 @given(JSON_VALUES)
 def test_valid_json_is_parsed_unchanged(value: Any) -> None:
     assert parse_untrusted(json.dumps(value)) == value
     assert parse_untrusted(json.dumps(value, ensure_ascii=False).encode()) == value
 
 
+@pytest.mark.long("authoring")
 @given(st.text(max_size=60) | st.text("{}[]\"\\:,-.eE0123456789untrfalsINy &*!?|>%#\n'", max_size=60))
 def test_any_text_is_read_or_refused(text: str) -> None:
     kinds: tuple[Format, ...] = ("json", "yaml")
@@ -290,6 +292,7 @@ def test_hostile_long_yaml_is_read_or_refused(name: str) -> None:
         assert parse_long_yaml(HOSTILE_YAML[name] * 4) == LONG_YAML_PARSED[name]
 
 
+@pytest.mark.long("authoring")
 @given(st.text(max_size=60) | st.text("{}[]\"\\:,-.eE0123456789untrfalsINy &*!?|>%#\n'", max_size=60))
 def test_any_text_is_long_yaml_or_refused(text: str) -> None:
     with contextlib.suppress(InvalidRecord):

@@ -1,5 +1,7 @@
 """Outcomes of single tests in JUnit XML."""
 
+import pytest
+
 from registry.formats import junit
 
 FROM_NODE = """<testsuites>
@@ -8,5 +10,6 @@ FROM_NODE = """<testsuites>
 </testsuites>"""
 
 
+@pytest.mark.long("authoring")
 def test_a_test_that_is_still_to_do_has_no_result():
     assert {case.name: case.outcome for case in junit.parse(FROM_NODE)} == {"refund": "skipped", "pay": "failed"}

@@ -89,7 +89,7 @@ def check_mails(kind, people, mails):
     return awaited_people
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("kind", [kind for kind in TaskKind if kind != TaskKind.UNSIGNED])
 def test_each_kind_of_task_is_mailed_once_also_to_people_who_come_later(kind, olga, request):
     arrange(kind, request)
@@ -107,6 +107,7 @@ def test_each_kind_of_task_is_mailed_once_also_to_people_who_come_later(kind, ol
     assert later_mails.keys() <= {stand_in.username}
 
 
+@pytest.mark.long("authoring")
 def test_an_invited_newcomer_signs_by_following_the_mails(olga, request, ada):
     review = arrange("sign", request)
     invitations.invite(Position(Role.APPROVER), username="nina", name="Nina New", email="nina@example.com", by=ada)
@@ -125,6 +126,7 @@ def test_an_invited_newcomer_signs_by_following_the_mails(olga, request, ada):
     assert review.sign_offs.filter(person=nina).exists()
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("button", "decision"), [("Approve and send", "approved"), ("Cancel", "cancelled")])
 def test_a_redrive_is_decided_from_its_mail_and_its_requester_hears_it(button, decision, olga, request, zoe):
     arrange("approve_redrive", request)
@@ -144,7 +146,7 @@ def test_whoever_asked_for_a_retirement_hears_of_it(olga, approved, zoe):
     assert "Zoe Zimmer retired" in receive_mails()["olga"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_deputy_is_asked_for_what_already_waits(olga, request, cora, mia):
     arrange("sign", request)
     assert "mia" not in receive_mails()
@@ -184,7 +186,7 @@ def test_an_upgrade_mails_only_what_comes_after_it(olga, request):
     assert receive_mails()["zoe"].startswith("To approve: Retire")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_owners_who_are_on_call_hear_of_an_outage_once(olga, request, cora):
     cora.groups.set(olga.groups.all())
     receive_mails()
@@ -193,7 +195,7 @@ def test_owners_who_are_on_call_hear_of_an_outage_once(olga, request, cora):
     assert [len(list_links(mails[username])) for username in ("cora", "olga")] == [1, 1]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("minutes", "is_mailed_again"), [(50, False), (70, True)])
 def test_a_queue_that_fills_again_is_only_new_after_an_hour(minutes, is_mailed_again, olga, request, monkeypatch):
     arrange("dead_letters", request)
@@ -206,21 +208,21 @@ def test_a_queue_that_fills_again_is_only_new_after_an_hour(minutes, is_mailed_a
     assert ("olga" in receive_mails()) == is_mailed_again
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_tasks_beyond_the_limit_are_counted(olga, request):
     for _ in range(23):
         arrange("set_destination", request)
     assert "3 more tasks in your inbox" in receive_mails()["paul"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_question_does_not_wait_for_the_news(olga, request, ann):
     Person.objects.filter(pk=ann.pk).update(news_mail="never")
     arrange("reply", request)
     assert "Why a new URL?" in receive_mails()["ann"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_runs_without_time_still_reach_everyone_in_turn(olga, request, monkeypatch):
     arrange("review_override", request)
     monkeypatch.setattr(announcing, "BUDGET_S", 0)

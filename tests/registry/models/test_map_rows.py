@@ -134,7 +134,7 @@ def test_cycles_terminate(make: Make) -> None:
     assert sorted(list_slugs(list_agreements_near("a", MapFilters())[0])) == ["a-to-b", "b-to-c", "c-to-a"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_query_count_is_independent_of_the_number_of_integrations(make: Make) -> None:
     make("a", "b")
     map_limit = QueryLimit(10)

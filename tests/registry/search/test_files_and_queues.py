@@ -39,6 +39,7 @@ def find(text, by):
     return [hit.pointer for hit in finder.find(question.parse(text), by=by).hits]
 
 
+@pytest.mark.slow
 def test_a_name_finds_the_patterns_that_fit_it_with_the_closest_first(catalog, ann):
     create_transfers([*NAMES, "*"], ann)
     for number, name in enumerate(NAMES.values()):
@@ -68,6 +69,7 @@ def test_a_queue_without_a_record_is_found(catalog, ann):
     assert [(hit["title"], hit["url"]) for hit in group["items"]] == [("ledger.dlq", None)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("team", "is_visible"), [("checkout", True), ("payments", False)])
 def test_external_people_only_find_what_they_can_open(catalog, ann, team, is_visible):
     broker = letters.create_broker(catalog.environments["production"])

@@ -89,6 +89,7 @@ def is_shown_once(browser: Client, query: str, list_name: str) -> bool:
     return query.strip('"').lower() in f"{hits[0]['title']} {hits[0]['fragment']}".lower()
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("note", NOTES.values(), ids=NOTES)
 def test_every_word_of_a_note_is_found_once_and_shown(ann: Person, note: dict[str, str]) -> None:
     browser = create_record(ann, notes=[note])
@@ -97,6 +98,7 @@ def test_every_word_of_a_note_is_found_once_and_shown(ann: Person, note: dict[st
     assert [word for word in sorted(note_words) if not is_shown_once(browser, word, "notes")] == []
 
 
+@pytest.mark.long("authoring")
 def test_a_phrase_is_found_exactly_if_the_note_has_it(ann: Person) -> None:
     browser = create_record(ann, notes=[NOTES["the longest"]])
     note_text = f" {read_note(browser)} "
@@ -130,6 +132,7 @@ LAYOUTS = {
 }
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("pattern", "width"), LAYOUTS.values(), ids=LAYOUTS)
 def test_each_field_of_a_layout_is_found_and_no_other(ann: Person, pattern: str, width: int) -> None:
     stems = ["".join(letters) for letters in product("BCDFGHKLMN", "aeiou", "bcdfghklmn", "sty")]
@@ -149,6 +152,7 @@ def test_each_field_of_a_layout_is_found_and_no_other(ann: Person, pattern: str,
     assert search(browser, f'claims -"{names[-1]}" in:contracts') == []
 
 
+@pytest.mark.long("authoring")
 def test_a_layout_with_more_words_than_postgresql_takes_is_saved(ann: Person) -> None:
     generator = random.Random(1)
     columns = []

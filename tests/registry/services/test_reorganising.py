@@ -72,10 +72,12 @@ def test_a_new_member_makes_the_preview_outdated(catalog, ada, cora):
         requests.start(*MOVE, by=ada, seen=seen)
 
 
+@pytest.mark.slow
 def test_messages_for_ones_own_machine_account_take_a_second_person(machine, ada):
     assert (start(MOVE, ada).state, load_team()) == (Reorganisation.State.WAITING, "payments")
 
 
+@pytest.mark.slow
 def test_a_subject_has_one_waiting_request(waiting, ada):
     with pytest.raises(Conflict, match="already waits for a second person"):
         start(MOVE, ada)

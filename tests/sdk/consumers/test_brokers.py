@@ -43,6 +43,7 @@ def fleet(request, connect, registry, ledger):
         yield fleet
 
 
+@pytest.mark.long("sdks")
 def test_each_event_has_one_effect_or_is_a_dead_letter(fleet, queues, ledger):
     for name, event in EVENTS.items():
         for _ in range(event.get("copies", 1)):

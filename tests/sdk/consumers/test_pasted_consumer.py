@@ -124,6 +124,7 @@ def count_collected(source):
     return source.letters.count()
 
 
+@pytest.mark.long("sdks")
 def test_before_a_signature_a_failure_neither_stops_it_nor_is_lost(shop):
     with shop.consume():
         wait_until(lambda: shop.list_effects() == ["first", "last"], 60)
@@ -139,6 +140,7 @@ def test_the_url_may_ask_for_text(shop):
         wait_until(lambda: shop.list_effects() == ["first", "last"], 60)
 
 
+@pytest.mark.long("sdks")
 def test_a_dead_letter_is_read_redriven_and_counted(source, shop, oncall, ada):
     with shop.consume():
         wait_until(lambda: shop.list_effects() == ["first", "last"], 60)

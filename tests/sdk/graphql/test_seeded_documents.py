@@ -110,6 +110,7 @@ def build_harness(language):
     return ["env", f"PYTHONPATH={sdk / 'python/src'}", sys.executable, str(sdk / "contract/harness_python.py")]
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("count", [150, pytest.param(3_000, marks=pytest.mark.long("sdks"))])
 @pytest.mark.parametrize("language", ["python", "node", "java"])
 def test_an_sdk_reads_documents_as_graphql_core_does(language, count):

@@ -16,6 +16,7 @@ from tests.sdk.java_programs import CONFIGURED_CLIENTS, SPRING_CLOUD_BY_BOOT, co
 from tests.sdk.languages import install_node_packages, run_command
 from tests.sdk.leftovers.provider import FAULTS, LIMIT_MS, HoldingProvider
 
+pytestmark = pytest.mark.long("sdks")
 HERE = Path(__file__).parent
 ONE_SLOT = {"rate_limit": {"max_concurrent_calls": 1}}
 RETRY = {"max_retries": 1, "delays_ms": [0], "retry_on_statuses": [503], "retry_on_network_errors": True}

@@ -12,6 +12,7 @@ def test_the_provider_needs_tls() -> None:
         single_sign_on.validate_issuer("http://id.example")
 
 
+@pytest.mark.long("servers")
 def test_groups_map_to_lists_of_grants() -> None:
     assert single_sign_on.parse_group_mapping('{"a": ["lead:pay", "external"]}') == {"a": ["lead:pay", "external"]}
     for text in ("a=b", "[]", '{"a": "external"}', '{"a": ["architects"]}', '{"a": [1]}'):

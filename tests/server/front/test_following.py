@@ -44,6 +44,7 @@ def build_hint(release: Release) -> dict[str, Any]:
     return {"integration": "orders-to-payments", "release": release.number, "etag": release.etag}
 
 
+@pytest.mark.long("servers")
 def test_a_long_poll_is_answered_by_the_next_release(
     front: Front, release: Release, token: tuple[Token, str], zoe: Person
 ) -> None:
@@ -116,6 +117,7 @@ def test_disconnected_long_poll_is_removed(front: Front, release: Release, token
     assert wait_until(lambda: front.state.waiting == 0)
 
 
+@pytest.mark.long("servers")
 def test_request_pipelined_behind_a_long_poll_closes_the_connection(
     front: Front, release: Release, token: tuple[Token, str]
 ) -> None:
@@ -130,6 +132,7 @@ def test_request_pipelined_behind_a_long_poll_closes_the_connection(
             reader.read_head()
 
 
+@pytest.mark.long("servers")
 def test_follower_receives_each_release_in_order(
     front: Front, release: Release, token: tuple[Token, str], zoe: Person
 ) -> None:
@@ -161,6 +164,7 @@ def test_a_follower_resumes_after_the_last_id_it_saw(
     assert [event["event"] for event in events] == ["release"] * len(expected) + ["bookmark"]
 
 
+@pytest.mark.long("servers")
 def test_front_that_is_behind_its_follower_answers_503(
     front: Front, release: Release, token: tuple[Token, str]
 ) -> None:
@@ -206,6 +210,7 @@ def test_heartbeat_is_a_comment_without_changes(front: Front, release: Release, 
         assert reader.read_chunk() == b":\n\n"
 
 
+@pytest.mark.long("servers")
 def test_followers_get_spread_reconnection_delays(front: Front, release: Release, token: tuple[Token, str]) -> None:
     """The delay grows with the number of followers. They get a new one when their number changes significantly."""
     front.wait_for_sync()

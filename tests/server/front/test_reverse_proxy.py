@@ -76,6 +76,7 @@ def test_dropped_upstream_response_gives_502(front: Front) -> None:
     assert b"restarting" in body
 
 
+@pytest.mark.long("servers")
 def test_missing_web_process_gives_503_while_settings_are_served(front: Front) -> None:
     front.socket.unlink()
     status, headers, body = front.query(build_request("/api/v1/integrations"))

@@ -108,6 +108,7 @@ def test_a_new_release_is_served_at_once(front: Front, release: Release, token: 
     assert combined[1]["etag"] == f'"{newer.number}-{hashlib.sha256(combined[2]).hexdigest()}"'
 
 
+@pytest.mark.long("servers")
 def test_token_changes_take_effect_in_the_front(
     front: Front, release: Release, issue_service_token: TokenFactory, ada: Person
 ) -> None:
@@ -121,6 +122,7 @@ def test_token_changes_take_effect_in_the_front(
     assert wait_until(lambda: front.query(build_request(ADDRESS, secret))[0] == 401, seconds=1)
 
 
+@pytest.mark.long("servers")
 def test_repeated_identical_request_gets_a_fresh_response(
     front: Front, release: Release, issue_service_token: TokenFactory, ada: Person, zoe: Person
 ) -> None:
@@ -152,6 +154,7 @@ def test_repeated_identical_request_gets_a_fresh_response(
         assert send(read)[0] == 401
 
 
+@pytest.mark.long("servers")
 def test_the_use_of_a_token_is_noted(front: Front, release: Release, token: tuple[Token, str]) -> None:
     assert front.query(build_request(ADDRESS, token[1]))[0] == 200
     front.state.feed.note_due_at = 0.0
@@ -236,6 +239,7 @@ def test_oversized_request_head_is_refused(front: Front, where: str) -> None:
     assert status == 431
 
 
+@pytest.mark.long("servers")
 def test_client_that_never_reads_cannot_fill_memory(front: Front, release: Release, token: tuple[Token, str]) -> None:
     front.wait_for_sync()
     with front.connect() as connection:
@@ -264,6 +268,7 @@ def drop_varying_headers(headers: dict[str, str]) -> dict[str, str]:
     return {name: value for name, value in headers.items() if name not in PER_RESPONSE_HEADERS | FOR_BROWSERS}
 
 
+@pytest.mark.long("servers")
 def test_unverifiable_token_gets_503_instead_of_401(front: Front, issue_service_token: TokenFactory) -> None:
     """After a 401 response, the client would give up, although the database is only slow."""
     token = issue_service_token("order-service", "production")[1]

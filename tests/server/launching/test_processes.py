@@ -39,6 +39,7 @@ class SlowHandler(BaseHTTPRequestHandler):
         self.end_headers()
 
 
+@pytest.mark.long("servers")
 def test_slow_answer_counts_and_no_proxy_is_asked(monkeypatch):
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
     with HTTPServer(("127.0.0.1", 0), SlowHandler) as server:

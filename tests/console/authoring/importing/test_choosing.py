@@ -67,6 +67,7 @@ def test_only_what_is_ticked_is_imported_and_the_next_file_keeps_the_choice(cata
     assert count_imported() == 2
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("name", LIMITED_FORMATS)
 def test_a_file_that_is_too_large_is_never_cut_off(catalog, ann, name):
     browser = sign_in(ann)
@@ -80,6 +81,7 @@ def test_a_file_that_is_too_large_is_never_cut_off(catalog, ann, name):
     assert count_imported() == 200
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("name", LIMITED_FORMATS)
 @pytest.mark.parametrize("numbers", [range(210), range(5, 205)], ids=["larger", "shifted"])
 def test_a_newer_file_fits_into_a_full_draft_as_proposed(catalog, ann, name, numbers):

@@ -76,6 +76,7 @@ def read_notes(browser):
     return " ".join(notes.text.split())
 
 
+@pytest.mark.long("importing")
 def test_notes_of_a_description_name_a_schema_for_as_long_as_it_differs(browser, ann):
     import_schema(browser, NEWER, all="mine")
     assert f"pets, Operation add-pet, Request schema {DIFFERS}." in read_notes(browser)

@@ -39,6 +39,7 @@ def test_another_encoding_reads_the_proposed_name_again(catalog, ann):
     assert Integration.objects.get().name == "Système"
 
 
+@pytest.mark.long("importing")
 def test_another_encoding_reads_the_names_of_many_documents_again(catalog, ann):
     browser = sign_in(ann)
     files = [SimpleUploadedFile(f"{n}.md", f"# Système {n}\n\nIt books.".encode("cp1252")) for n in "ab"]

@@ -114,7 +114,7 @@ def test_a_single_change_is_in_the_singular(browser: Client, draft: Revision) ->
     assert "1 change from file.yaml is in the draft." in text(browser.get(resubmit(browser, page, create="1").url))
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
     browser: Client, draft: Revision, ann: Person, cora: Person, sign: sample_data.Signs
 ) -> None:

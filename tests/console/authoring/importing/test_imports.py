@@ -34,7 +34,7 @@ def browser(client: Client, ann: Person, catalog: sample_data.Catalog) -> Client
 # --- the pages --------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_import_page_query_counts(browser: Client, integration: Integration) -> None:
     with QueryLimit(10):
         assert browser.get(NEW).status_code == 200

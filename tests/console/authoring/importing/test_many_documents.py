@@ -89,6 +89,7 @@ def test_values_that_need_a_decision_stay_text(ann):
     assert "POST /things" in prose.notes[0].text
 
 
+@pytest.mark.long("importing")
 def test_one_button_ticks_the_settings_of_all_documents_and_each_can_differ(ann):
     browser = sign_in(ann)
     page = upload(browser, write_page(0), write_page(3), write_page(6))
@@ -100,6 +101,7 @@ def test_one_button_ticks_the_settings_of_all_documents_and_each_can_differ(ann)
     assert [record.contracts[0].policy.timeouts.read_ms for record in records] == [60_000, 60_000, None]
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("is_alone", [True, False])
 def test_the_change_set_repeats_what_stayed_text(ann, zoe, is_alone):
     Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
@@ -164,6 +166,7 @@ def test_a_zip_with_word_html_text_and_a_picture(ann):
     assert load_record("Pictured").attachments[0].name == "a.png"
 
 
+@pytest.mark.long("importing")
 def test_each_row_gets_its_own_outcome_and_keeps_what_was_typed(ann):
     integrations.create(name="Taken", slug="taken", by=ann)
     files = [("a.md", write_prose("Taken")), ("b.md", write_prose("Twin")), ("b.md", write_prose("Twin") + b"More.")]
@@ -211,6 +214,7 @@ def test_a_second_press_creates_nothing_more(ann):
     assert read_rows(browser.get(page.request["PATH_INFO"]))["a.md"].endswith("Imported: One")
 
 
+@pytest.mark.long("importing")
 def test_many_documents_are_created_by_the_worker(ann, monkeypatch):
     browser = sign_in(ann)
     table = upload(browser, *[(f"{number:02}.md", write_prose(f"Page {number}")) for number in range(26)])
@@ -256,6 +260,7 @@ def test_an_api_with_its_pages_can_still_be_imported_as_one(ann):
     assert "has 201 documents; the limit is 200" in text(upload(browser, API, *many))
 
 
+@pytest.mark.long("importing")
 def test_the_limits(ann):
     browser = sign_in(ann)
     files = [(f"{number}.md", write_prose(f"Page {number}")) for number in range(201)]
@@ -293,6 +298,7 @@ def test_the_services_check_the_rights_themselves(ann, zoe):
         document_drafts.create(batch, row, document_drafts.Owners(), by=zoe)
 
 
+@pytest.mark.long("importing")
 def test_a_further_party_keeps_the_team_that_the_document_states(ann):
     name, content = write_page(0)
     content = content.replace(b"| Provider (server)", b"| Broker | ESB | Platform | |\n| Provider (server)")

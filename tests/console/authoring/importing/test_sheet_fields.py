@@ -93,6 +93,7 @@ def test_each_simple_field_is_offered_under_a_name_of_its_own(client, ann):
     assert len({(option.parent["label"], option.text) for option in options}) == len(options)
 
 
+@pytest.mark.long("importing")
 @pytest.mark.quick
 def test_a_cell_that_is_not_understood_stays_a_note_and_its_row_is_named(client, ann):
     preview, saved = import_sheet(client, ann, FILES, FILE_COLUMNS)
@@ -176,7 +177,7 @@ def test_the_unit_of_a_heading_counts_for_every_quantity(ann, heading, cell, fie
     assert ("notes" in integration.document, bool(plan.left_out)) == (not words, not words)
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_nothing_is_created_from_assignments_that_the_preview_has_not_shown(client, ann):
     url = upload(client, ann, FILES)
     preview = client.get(url)

@@ -37,6 +37,7 @@ def test_a_team_follows_the_role_of_source_and_target(client, ann, meaning, team
     assert "Security" in records["mystery"].notes[0].text
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("sides", ["Source,Target", "Consumer,Provider"])
 def test_no_offered_meaning_is_ignored_in_silence(client, ann, sides):
     url = upload(client, ann, f"{sides},Protocol,Extra\nShop,Ledger,REST,High\n")

@@ -59,6 +59,7 @@ def load_catalog():
     return set(System.objects.values_list("slug")), set(Team.objects.values_list("slug"))
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("is_edited", [False, True])
 @pytest.mark.parametrize("change", CHANGES, ids=lambda change: next(iter(change)))
 def test_a_row_that_differs_says_so_and_creates_nothing(client, ann, ada, change, is_edited):
@@ -77,6 +78,7 @@ def test_a_row_that_differs_says_so_and_creates_nothing(client, ann, ada, change
     assert "was imported" not in page and "differs from 1 integration. Those values were not taken." in page
 
 
+@pytest.mark.long("importing")
 def test_a_correction_takes_the_values_and_creates_their_system(client, ann):
     import_sheet(client, ann, write_sheet(ROW), MEANINGS)
     _, page = import_sheet(client, ann, write_sheet(ROW | CHANGES[0] | CHANGES[1]), MEANINGS, corrects="on")
@@ -99,6 +101,7 @@ def test_consumer_and_provider_dont_tell_who_writes(client, ann):
     assert load_draft("ledger-to-bank").record.contracts[0].definition.written_by is None
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("protocol", ["REST", "gRPC", "GraphQL", "WebSocket", "SOAP", "Database"])
 def test_who_connects_is_asked_once(client, ann, protocol):
     url = upload(client, ann, f"ID,Source,Target,Protocol\none,A,B,{protocol}\ntwo,C,D,{protocol}")
@@ -117,6 +120,7 @@ def test_nobody_is_said_to_connect_without_an_answer(client, ann, protocol):
     assert "from Oracle to Reports" in load_draft("oracle-to-reports").record.notes[0].text
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(
     "cells",
     [

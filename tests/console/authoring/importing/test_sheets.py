@@ -40,7 +40,7 @@ def test_columns_and_values_are_assigned_and_the_rest_becomes_a_note(client, ann
     assert load_draft("kiosk-to-prices").record.notes[0].text == r"- Status: \*Paused\*"
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_a_corrected_file_decides_the_sides_that_an_unknown_protocol_left_open(client, ann):
     assert client.post(upload(client, ann, SHEET), follow=True).status_code == 200
     assert load_roles("ledger-to-bank") == {"ledger": None, "bank": None}
@@ -76,7 +76,7 @@ def test_the_protocol_decides_the_sides_and_a_flow_is_named_from_its_source(ann)
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("readings", list(itertools.product(({}, SOURCE_CALLS), repeat=2)), ids=str)
 @pytest.mark.parametrize("size", [1, pytest.param(2, marks=pytest.mark.long("sweeps"))])
 def test_a_sheet_makes_no_twins_with_or_without_the_answer_who_calls(ann, readings, size):
@@ -89,6 +89,7 @@ def test_a_sheet_makes_no_twins_with_or_without_the_answer_who_calls(ann, readin
             transaction.set_rollback(True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("row", "slug"), [(b"B,A,SFTP", "b-to-a"), (b"A,B,REST", "a-to-b-2")])
 def test_a_flow_doesnt_hide_another_integration_of_its_systems(ann, row, slug):
     header = b"Source,Target,Protocol\n"
@@ -98,6 +99,7 @@ def test_a_flow_doesnt_hide_another_integration_of_its_systems(ann, row, slug):
     assert save_sheet(header + row, ann, SOURCE_CALLS).integrations[0].slug == slug
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["42", "00042"])
 def test_a_workbook_keeps_its_zeros_and_names_struck_rows(ann, name):
     if name == "42":
@@ -157,7 +159,7 @@ def test_the_settings_of_a_row_with_other_words_wait_for_an_answer(client, ann, 
     assert plain.contracts[0].policy.retry.max_retries == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_words_are_asked_about_once_for_each_column_and_one_button_answers_for_all(client, ann):
     rows = [f"A,B{number},REST,2,3,Purpose {number},{'' if number else 'Staging only'}" for number in range(12)]
     url = upload(client, ann, "\n".join(("Consumer,Provider,Protocol,Read timeout (s),Retries,Purpose,Remark", *rows)))

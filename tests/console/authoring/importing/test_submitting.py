@@ -74,6 +74,7 @@ def test_the_preview_asks_for_what_a_schema_does_not_state(catalog, ann, envelop
     )
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("side", ["mine", "theirs"])
 def test_correcting_an_earlier_import_is_not_a_breaking_change(catalog, ann, sign, side):
     def read_as_before(document):

@@ -83,6 +83,7 @@ def import_in_browser(person, name, **answers):
     return page, get_current_draft("judged").document
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("name", NAMES)
 def test_each_value_comes_from_the_file_or_an_answer(ann, catalog, client_for, name):  # noqa: F811
     file = read_file(name)
@@ -108,6 +109,7 @@ def test_the_envelope_is_asked_for_once_unless_the_file_states_it(ann, catalog, 
     assert {event["envelope"] for event in document["events"]} == {"cloudevents" if is_stated else "none"}
 
 
+@pytest.mark.long("importing")
 def test_a_newer_file_asks_only_for_its_new_events(ann, catalog):
     import_in_browser(ann, "plain.json", envelope="cloudevents")
     browser, url = sign_in(ann), "/integrations/judged/import/"

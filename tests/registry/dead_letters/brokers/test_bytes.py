@@ -72,6 +72,7 @@ def test_reads_return_all_messages_within_the_byte_limit(world: World, place: Qu
     assert len(broker.peek("", 7).messages) == 7
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
 def test_batches_return_all_messages_near_the_byte_limit(world: World, place: QueueAddress, broker: Broker) -> None:
     world.put(place, *build_messages())

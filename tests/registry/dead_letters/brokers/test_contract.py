@@ -128,6 +128,7 @@ def test_depth_counts_the_messages(world: World, place: QueueAddress, opened: li
     assert broker.measure_depth(reads=True).messages == 7
 
 
+@pytest.mark.long("brokers")
 @everywhere
 def test_repeated_counts_leave_the_broker_unchanged(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(world.many))
@@ -169,6 +170,7 @@ def test_message_with_only_a_body_is_read(world: World, place: QueueAddress, ope
     assert message.body == b"bare"
 
 
+@pytest.mark.long("brokers")
 @logs
 def test_repeated_reads_leave_the_log_unchanged(world: World, place: QueueAddress, opened: list[Broker]) -> None:
     world.put(place, *build_messages(1_000))
@@ -696,6 +698,7 @@ def test_missing_queue_error_names_the_queue(world: World, opened: list[Broker])
         open_broker(world, world.build_missing_place(), opened).measure_depth()
 
 
+@pytest.mark.long("brokers")
 @everywhere
 def test_unresponsive_broker_raises_unreachable(world: World, opened: list[Broker]) -> None:
     with pytest.raises(Unreachable):

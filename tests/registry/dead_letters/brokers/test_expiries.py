@@ -171,6 +171,7 @@ def list_preselected(browser):
     return [choice["value"] for choice in dialog.select("input[name^='to:'][checked]") if choice["value"]]
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize(
     "fail",
     [park, park_from_quorum_queue, park_although_broker_would, park_and_drop_wait_queue, park_through_shared_exchange],
@@ -191,6 +192,7 @@ def test_a_message_that_its_consumer_parked_did_not_expire(founder, refunds, fai
     assert set(source.letters.values_list("reason", "origin_conflict")) == {("expired", refunds.wait)}, "As released."
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize(
     ("fail", "reason"),
     [
@@ -211,6 +213,7 @@ def test_what_the_broker_moved_keeps_its_cause(founder, refunds, fail, reason):
     assert list_preselected(founder) == [refunds.queue]
 
 
+@pytest.mark.long("brokers")
 def test_a_parked_message_shows_its_error_and_returns_to_its_consumer(founder, refunds):
     refunds.wait_once()
     refunds.forward(refunds.dead, error="Card is closed")
@@ -240,6 +243,7 @@ def test_messages_of_an_earlier_release_are_judged_too(founder, refunds, fail, t
     assert {letter.title for letter in source.letters.all()} == {title}
 
 
+@pytest.mark.long("brokers")
 def test_an_expiry_is_confirmed_once_the_management_api_can_be_asked(founder, refunds):
     expire(refunds)
     management_url, refunds.management_url = refunds.management_url, ""

@@ -66,6 +66,7 @@ def test_reading_a_topic_needs_no_consumer_group_permission(itself: tuple[str, s
     broker.close()
 
 
+@pytest.mark.long("brokers")
 def test_a_group_without_members_may_still_listen(itself: tuple[str, str]) -> None:
     place = QueueAddress(itself[0], "assigned")
     KafkaWorld(place.url).put(place, (b"1", (), None, ""))
@@ -95,6 +96,7 @@ def has_one_message(broker: Broker) -> bool:
     return broker.measure_depth().messages == 1
 
 
+@pytest.mark.long("brokers")
 def test_share_group_letters_report_failure_details_and_omissions(itself: tuple[str, str]) -> None:
     server, _ = itself
     KafkaWorld(server).put(QueueAddress(server, "orders"), (b"first", (("ce_id", "1"),), b"key", ""))

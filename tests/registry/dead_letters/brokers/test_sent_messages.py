@@ -93,6 +93,7 @@ def kafka_url(urls: Urls) -> str:
     return urls[servers.run_real_kafka][0]
 
 
+@pytest.mark.long("brokers")
 def test_kafka_record_is_read_when_the_group_has_committed_it(kafka_url: str) -> None:
     with closing(KafkaWorld(kafka_url)) as world:
         place = QueueAddress(kafka_url, "sent")

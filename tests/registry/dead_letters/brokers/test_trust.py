@@ -229,6 +229,7 @@ def test_sqs_never_uses_the_machine_credentials(ours: None, login: str) -> None:
         assert heard == []
 
 
+@pytest.mark.long("brokers")
 def test_sqs_ignores_proxy_and_region_settings_of_the_machine(ours: None, monkeypatch: pytest.MonkeyPatch) -> None:
     with servers.run_recording_sqs() as (url, heard), servers.run_recording_sqs() as (proxy, elsewhere):
         for variable in ("HTTP_PROXY", "http_proxy", "AWS_EC2_METADATA_SERVICE_ENDPOINT"):

@@ -17,7 +17,7 @@ from tests import letters
 from tests.registry.dead_letters.brokers import servers, worlds
 from tests.registry.dead_letters.redrives import redriving
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 INVOICES = [f"invoice-{number}" for number in range(8)]
 STILL_BROKEN = INVOICES[0]

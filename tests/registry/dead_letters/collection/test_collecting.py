@@ -81,7 +81,7 @@ def build_message(body: bytes = b"{}", *headers: tuple[str, Any], position: str 
     return BrokerMessage(position, body, headers, **more)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_large_letters_are_split_across_statements(stream: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(payloads, "MAX_STATEMENT_SIZE", 2_000)
     with CaptureQueriesContext(connection) as captured:
@@ -94,6 +94,7 @@ def expire_lease(source: DeadLetterSource) -> None:
     DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=timezone.now() - timedelta(seconds=1))
 
 
+@pytest.mark.slow
 def test_letters_are_copied_once_and_stay_in_the_stream(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(3))
     assert collecting.collect(stream.pk) == 3
@@ -111,7 +112,7 @@ def test_letters_are_copied_once_and_stay_in_the_stream(stream: DeadLetterSource
     assert (client.xlen(stream.place), count_imbalance()) == (4, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_many_letters_are_collected_in_several_runs(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(1_200))
     assert collecting.collect(stream.pk, limit=600) == 1_000
@@ -198,7 +199,7 @@ def test_mask_added_during_a_read_applies_to_the_batch(stream: DeadLetterSource,
     assert (DeadLetter.objects.get().facts, bool(reader.design.mask)) == ({"region": "eu"}, True)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.django_db(transaction=True)
 def test_concurrent_readers_collect_each_letter_once(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(1_100))
@@ -241,7 +242,7 @@ def test_unreachable_broker_is_reported_and_blocks_no_other_source(
     assert (unreachable.lease_until, unreachable.looked_at is not None) == (None, True)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_source_is_marked_fully_read_only_at_its_end_without_errors(
     stream: DeadLetterSource, client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -288,6 +289,7 @@ def fill_new_stream(client: Any, source: DeadLetterSource, *bodies: str) -> None
         client.xadd(source.place, {"body": body}, f"{number}-0")
 
 
+@pytest.mark.slow
 def test_recreated_stream_is_read_from_the_start_and_reported(stream: DeadLetterSource, client: Any) -> None:
     for number, count in enumerate((3, 2, 5), 1):
         fill_new_stream(client, stream, *[f"log {number}, {n}" for n in range(count)])
@@ -507,6 +509,7 @@ MESSAGES = st.builds(
 )
 
 
+@pytest.mark.long("dead_letters")
 @given(st.lists(MESSAGES, min_size=1, max_size=8))
 def test_any_message_becomes_a_letter_with_unchanged_bytes(
     stream: DeadLetterSource, messages: list[BrokerMessage]
@@ -579,6 +582,7 @@ def test_consumed_returned_letter_is_identified_by_its_attempt(
     assert (other.identity, other.parent) == (f"attempt:{attempt.pk}/another death", attempt.letter)
 
 
+@pytest.mark.slow
 def test_identical_repeat_failure_is_parked_not_lost(stream: DeadLetterSource, ops: Person) -> None:
     """This consumer only writes its own headers, so the ID, body and error are the same as in the first failure."""
     DeadLetterSource.objects.update(mode="consume")

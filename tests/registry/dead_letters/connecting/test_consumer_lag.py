@@ -41,6 +41,7 @@ def measure_lags() -> dict[str, int | None]:
     return dict(ConsumerLag.objects.values_list("consumer_group", "messages"))
 
 
+@pytest.mark.long("dead_letters")
 def test_groups_of_records_in_force_are_counted_and_published(
     approved: Integration, catalog: Catalog, ada: Person, stream: Any, client: Client
 ) -> None:

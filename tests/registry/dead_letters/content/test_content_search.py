@@ -73,6 +73,7 @@ def test_a_search_counts_the_messages_that_it_could_not_read(source, ann):
     assert "3 more might match, but their content is masked or can't be read" in page
 
 
+@pytest.mark.slow
 def test_a_large_search_continues_in_the_worker_and_can_be_stopped(source, ann, slow_search):
     create_orders(source, 5)
     client, query = sign_in(ann), "?body=A-1"

@@ -142,6 +142,7 @@ def test_a_credential_in_a_body_is_neither_shown_nor_found(kind):
         assert right.examine("", payload) == wrong.examine("", payload), body
 
 
+@pytest.mark.long("dead_letters")
 def test_a_credential_that_only_an_error_has_is_hidden_in_each_encoding():
     chance = random.Random(161)
     for _ in range(600):

@@ -81,6 +81,7 @@ def test_value_is_hidden_after_the_encoders_of_python():
     assert list_leaks(PYTHON_ENCODERS, 150) == []
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.programs
 def test_value_is_hidden_after_the_encoders_of_both_languages():
     command = [find_program("node"), str(tools.HERE / "encoders.mjs")]

@@ -55,6 +55,7 @@ def test_untouched_headers_keep_their_values(before: list[tuple[str, Any]]) -> N
     assert sorted(map(repr, after)) == sorted(map(repr, before))
 
 
+@pytest.mark.long("dead_letters")
 @given(HOSTILE.map(lambda text: text.replace("\x00", "")), HOSTILE.map(lambda text: text.replace("\x00", "")))
 def test_edited_text_matches_the_input(before: str, typed: str) -> None:
     assert normalize_like_browser(

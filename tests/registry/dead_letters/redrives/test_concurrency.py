@@ -69,6 +69,7 @@ def make_worker(job: RedriveJob) -> Callable[[], None]:
     return work
 
 
+@pytest.mark.long("dead_letters")
 def test_two_workers_send_each_letter_once_and_each_key_in_order(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, together: Callable[..., None]
 ) -> None:
@@ -85,6 +86,7 @@ def test_two_workers_send_each_letter_once_and_each_key_in_order(
     assert jobs.get_progress(job).sent == 40
 
 
+@pytest.mark.long("dead_letters")
 def test_concurrent_redrives_send_each_letter_once(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, together: Callable[..., None]
 ) -> None:
@@ -94,6 +96,7 @@ def test_concurrent_redrives_send_each_letter_once(
     assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters)
 
 
+@pytest.mark.long("dead_letters")
 def test_cancelling_during_sending_keeps_exact_counts(
     source: DeadLetterSource,
     stream: Stream,
@@ -167,6 +170,7 @@ def wait_until(condition: Callable[[], bool]) -> None:
     raise AssertionError("it did not come about in time")
 
 
+@pytest.mark.long("dead_letters")
 def test_send_is_recorded_after_losing_the_database_connection(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -189,6 +193,7 @@ def test_send_is_recorded_after_losing_the_database_connection(
     assert RedriveAttempt.objects.get().state == "confirmed"
 
 
+@pytest.mark.long("dead_letters")
 def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     source: DeadLetterSource,
     start_redrive: StartRedrive,
@@ -220,6 +225,7 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     assert job.state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 def test_retention_takes_no_letter_from_a_redrive_in_a_race(
     source: DeadLetterSource,
     stream: Stream,

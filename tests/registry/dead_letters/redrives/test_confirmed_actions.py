@@ -128,7 +128,7 @@ def run_shift(shift):
     assert shift.done.total() > 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long("sweeps")) for seed in range(2, 12))]
 )

@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 
+import pytest
 from django.db import connection
 from django.utils import timezone
 
@@ -12,6 +13,7 @@ from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import drive
 
 
+@pytest.mark.long("dead_letters")
 def test_only_old_closed_letters_are_deleted(as_owner, source, start_redrive):
     def close(letter, state):
         letter.refresh_from_db()

@@ -1,5 +1,6 @@
 """How many messages a person redrives, which group they belong to, and how rows are told apart."""
 
+import pytest
 from django.urls import reverse
 
 from registry.dead_letters.connecting import places
@@ -12,6 +13,7 @@ from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import run_cycles
 
 
+@pytest.mark.long("dead_letters")
 def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):
     monkeypatch.setattr(gathering, "CHUNK", 2)
     for _ in range(5):
@@ -28,6 +30,7 @@ def test_only_the_oldest_are_sent(source, stream, ops_on_call, monkeypatch):
     assert stream.read_ids() == [letter.wire_id for letter in source.letters.order_by("died_at", "pk")[:3]]
 
 
+@pytest.mark.long("dead_letters")
 def test_group_is_named_once_and_only_it_is_waited_for(source, stream, ops_on_call):
     stream.client.xgroup_create(stream.name, "billing")
     letters.create_letter(source)
@@ -40,6 +43,7 @@ def test_group_is_named_once_and_only_it_is_waited_for(source, stream, ops_on_ca
     assert form(open_dialog(browser, **{"to:none": stream.name}), "retry")[field] == "billing"
 
 
+@pytest.mark.long("dead_letters")
 def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call, mallory):
     DeadLetterSource.objects.update(masked=["email"])
     letter = letters.create_letter(source, body=b'{"email": "kim@example.com", "order": "A-17"}')
@@ -51,6 +55,7 @@ def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call
     assert "A-17" not in text(open_retry(sign_in(mallory)))
 
 
+@pytest.mark.slow
 def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on_call):
     letters.create_letter(source, headers=(("error", "No price"), ("original_queue", stream.name)))
     browser = sign_in(ops_on_call)

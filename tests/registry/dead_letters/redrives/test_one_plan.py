@@ -79,6 +79,7 @@ def read_outcome(stream):
     return plan, job.needs_evidence, sorted(received_ids)
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("seed", range(6))
 def test_the_dialog_and_the_api_send_the_same(source, stream, ops_on_call, api, monkeypatch, seed):
     monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 50)
@@ -118,6 +119,7 @@ def send_by_api(api, stream, **body):
     return drafted["plan"], stream.messages()
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("seed", range(5))
 def test_the_plan_says_how_many_events_each_group_gets_and_skips(source, stream, api, seed):
     dice = random.Random(seed)
@@ -160,6 +162,7 @@ def test_a_message_is_only_overtaken_within_its_group(source, api, group, count)
     assert api().json()["plan"]["overtaken"]["letters"] == count
 
 
+@pytest.mark.slow
 def test_the_number_of_events_is_not_guessed(source, api, monkeypatch):
     monkeypatch.setattr(deliveries, "MAX_COMPARED", 2)
     for group in ("payment-workers", "audit", "mailer"):
@@ -181,6 +184,7 @@ def test_the_plan_names_strict_order_and_a_stuck_consumer(source, api):
     assert warnings[1]["title"].startswith("payment-workers is stuck") and "15 minutes" in warnings[1]["detail"]
 
 
+@pytest.mark.long("dead_letters")
 def test_a_program_has_to_accept_that_a_second_failure_is_lost(source, stream, api, ops_on_call, monkeypatch):
     create_letter(source)
     dialog = open_dialog(ops_on_call, source)
@@ -193,6 +197,7 @@ def test_a_program_has_to_accept_that_a_second_failure_is_lost(source, stream, a
     assert (plan["warnings"][0]["code"], len(messages)) == ("lost_failures", 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("content", ["", "invalid"])
 def test_both_refuse_in_the_same_words(source, api, ops_on_call, content):
     create_letter(source, content)
@@ -212,6 +217,7 @@ def test_a_program_cannot_include_other_groups(source, api, name):
     assert api(include=[name]).status_code == 422
 
 
+@pytest.mark.slow
 def test_an_edit_that_gives_a_tombstone_a_body_is_sent(source, stream, api, ops_on_call):
     letter = create_letter(source, "tombstones")
     headers = [(header.name, header.value) for header in edits.start(letter, by=ops_on_call).headers]

@@ -27,6 +27,7 @@ FAILURE = {"original_id": "1-0", "group": "billing", "error": "No price"}
 DISPLAY_MAPPING = {"error_message_header": "$.error", "attempts_header": "attempts", "failed_at_header": "$.timestamp"}
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("mapping", [{}, DISPLAY_MAPPING])
 @pytest.mark.parametrize("removed_names", [[], ["error", "original_id"]])
 def test_redis_entry_only_loses_the_fields_that_its_source_names(source, stream, start_redrive, mapping, removed_names):
@@ -66,6 +67,7 @@ def list_sent_names(stream):
     return [name for name in entry if not name.startswith("x-registry-")]
 
 
+@pytest.mark.slow
 def test_the_upgrade_lists_the_mapped_fields_that_a_source_removed(mapped_source, stream, start_redrive, cora):
     with database.with_dropped_column(
         "registry_deadlettersource", "removes_mapped_fields", "bool DEFAULT true"
@@ -81,6 +83,7 @@ def test_the_upgrade_lists_the_mapped_fields_that_a_source_removed(mapped_source
     assert preview and preview.unmatched == []
 
 
+@pytest.mark.long("dead_letters")
 def test_the_console_proposes_to_remove_mapped_fields(mapped_source, stream, start_redrive, cora):
     client, url = sign_in(cora), reverse("source-conventions", args=[mapped_source.pk])
     proposal = "Headers to remove: error, original_stream, tries"

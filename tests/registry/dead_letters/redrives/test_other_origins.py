@@ -32,6 +32,7 @@ def list_bodies(stream: Stream) -> list[str]:
     return [json.loads(message["body"]) for message in stream.messages()]
 
 
+@pytest.mark.slow
 def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -63,6 +64,7 @@ def test_override_reason_cannot_send_a_message_from_another_origin(
         start_redrive(override_reason="I am sure")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_edited", [False, True])
 def test_the_origin_is_checked_again_right_before_sending(
     source: DeadLetterSource,
@@ -89,6 +91,7 @@ def test_the_origin_is_read_from_an_entry_without_a_body_field(source: DeadLette
     assert letter.origin_conflict == "payments"
 
 
+@pytest.mark.slow
 def test_the_owner_can_accept_another_origin_for_stored_messages(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, paul: Person
 ) -> None:
@@ -101,6 +104,7 @@ def test_the_owner_can_accept_another_origin_for_stored_messages(
     assert list_bodies(stream) == ["slow-lane"]
 
 
+@pytest.mark.slow
 def test_messages_of_an_earlier_version_are_checked_before_they_are_planned(
     source: DeadLetterSource, stream: Stream, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -144,6 +148,7 @@ def presumed(source: DeadLetterSource, start_redrive: StartRedrive) -> DeadLette
     return source.letters.get(state="presumed_resolved")
 
 
+@pytest.mark.slow
 def test_a_presumably_resolved_message_is_reopened_and_sent_again(
     presumed: DeadLetter, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -154,6 +159,7 @@ def test_a_presumably_resolved_message_is_reopened_and_sent_again(
     assert [message["x-registry-no"] for message in stream.messages()] == ["1", "2"]
 
 
+@pytest.mark.slow
 def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, ops_on_call: Person) -> None:
     source = presumed.source
     actions.reopen(source, [presumed.pk], reason="Its consumer was down", by=ops_on_call)
@@ -161,6 +167,7 @@ def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, ops_on_
     assert redriving.list_states(source) == ["resolved"]
 
 
+@pytest.mark.slow
 def test_a_message_without_content_is_not_reopened(presumed: DeadLetter, ops_on_call: Person) -> None:
     source = presumed.source
     payloads.delete([presumed.pk])

@@ -26,6 +26,7 @@ def test_an_unsent_message_of_a_cancelled_redrive_is_reopened(source, job, claim
     assert (list_states(source), job.items.get().state) == (["open"], "cancelled")
 
 
+@pytest.mark.slow
 def test_a_confirmation_during_a_refused_resend_counts(source, job, claim):
     lease = leases.take(release_lease(job).pk)
     assert lease
@@ -35,6 +36,7 @@ def test_a_confirmation_during_a_refused_resend_counts(source, job, claim):
     assert list_states(source) == ["published"]
 
 
+@pytest.mark.slow
 def test_a_refused_attempt_cannot_come_back(source, claim):
     settling.settle([SendResult(claim, AttemptOutcome.REFUSED, "Full")])
     lineage = returns.record_return(source, build_returned_message(claim.attempt), timezone.now())
@@ -42,6 +44,7 @@ def test_a_refused_attempt_cannot_come_back(source, claim):
     assert list_states(source) == ["open"]
 
 
+@pytest.mark.long("dead_letters")
 def test_a_refusal_reopens_only_the_messages_of_its_key(source, claim, start_redrive):
     later_job = start_redrive(*(letters.create_letter(source, key=key) for key in (b"same", b"other", b"third")))
     lease = gather(later_job)

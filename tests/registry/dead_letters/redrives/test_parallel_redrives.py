@@ -126,6 +126,7 @@ def test_simultaneous_redrives_count_together_toward_the_approval_threshold(
     assert [select_messages(job).state for job in jobs] == ["canary", "awaiting_approval"]
 
 
+@pytest.mark.long("dead_letters")
 def test_lowered_rate_limit_slows_a_running_redrive(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -140,6 +141,7 @@ def test_lowered_rate_limit_slows_a_running_redrive(
     assert measure_rate(job) == (600, "")
 
 
+@pytest.mark.long("dead_letters")
 def test_redrives_to_the_same_topic_share_its_rate_limit(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:

@@ -27,6 +27,7 @@ from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import create_breaker_report, execute_without_triggers
 
 
+@pytest.mark.slow
 def test_plan_reports_counts_warnings_and_rate(
     source: DeadLetterSource, ops_on_call: Person, approved: Integration
 ) -> None:
@@ -59,6 +60,7 @@ def test_plan_reports_counts_warnings_and_rate(
     assert first.state == "open"
 
 
+@pytest.mark.slow
 def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource, ops_on_call: Person) -> None:
     """The latest edit of each message is checked. Messages that weren't checked don't count as valid."""
     broken, sound, unknown, as_it_came = (
@@ -78,6 +80,7 @@ def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource
     assert plan_destination(source, Selector(letters=(as_it_came.pk,)), by=ops_on_call).sending == 0
 
 
+@pytest.mark.slow
 def test_skipped_letters_are_excluded_from_other_plan_counts(source: DeadLetterSource, ops_on_call: Person) -> None:
     now = timezone.now()
     sendable = factories.create_letter(source, died_at=now - timedelta(hours=2))
@@ -119,6 +122,7 @@ def create_edit(letter: DeadLetter, problem: str | None, *, by: Person) -> None:
     PayloadEdit.objects.create(letter=letter, schema_problem=problem, **fields, **sealed)
 
 
+@pytest.mark.slow
 def test_oversized_selection_is_refused_before_further_queries(
     source: DeadLetterSource, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -136,6 +140,7 @@ def test_oversized_selection_is_refused_before_further_queries(
     assert all("LIMIT 3" in sql and "substring" not in sql for sql in statements)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_slow_plan_times_out_with_a_hint(
     source: DeadLetterSource, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
@@ -167,6 +172,7 @@ def test_rate_limit_override_lowers_the_redrive_rate(source: DeadLetterSource, o
     assert load_route(source).choose_rate(1) == 60
 
 
+@pytest.mark.slow
 def test_plan_reports_an_open_breaker(source: DeadLetterSource, ops_on_call: Person) -> None:
     factories.create_letter(source)
     create_breaker_report(source, "forced_open")
@@ -176,6 +182,7 @@ def test_plan_reports_an_open_breaker(source: DeadLetterSource, ops_on_call: Per
     assert "breaker" in [check.code for check in make_plan(source, Selector(), by=ops_on_call).warnings]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("headers", "is_gone"), [((), False), (((ELSEWHERE, "deleted"),), True)])
 def test_plan_says_if_nats_only_has_the_advisories(approved, catalog, ops_on_call, headers, is_gone):
     broker = factories.create_broker(catalog.environments["production"], kind="nats", url="nats://127.0.0.1:1")
@@ -192,6 +199,7 @@ def test_a_broker_that_forbids_sending_is_the_worst_check(source, ops_on_call):
     assert (worst.code, worst.mark, worst.detail) == ("refused", "broken", "It may not write.")
 
 
+@pytest.mark.slow
 def test_someone_else_cannot_start_a_plan(source, ops_on_call, mallory):
     factories.create_letter(source)
     plan = make_plan(source, Selector(), by=ops_on_call)
@@ -230,6 +238,7 @@ FAILURES = {
 }
 
 
+@pytest.mark.slow
 def test_error_text_is_matched_to_design_clauses(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters = {
         factories.create_letter(source, error_class=name, message=words).pk: (name, words) for name, words in FAILURES
@@ -261,6 +270,7 @@ def test_selector_round_trips_and_filters_letters(source: DeadLetterSource) -> N
     assert Selector(until=now).select(source).count() == 0
 
 
+@pytest.mark.slow
 def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = factories.create_letter(source, message="HTTP 400 for order 1", key=b"order-1")
     plan_destination(source, Selector(), by=ops_on_call)
@@ -281,6 +291,7 @@ def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Per
     assert len(many) == len(few) <= 20
 
 
+@pytest.mark.long("dead_letters")
 def test_plan_never_compares_each_message_with_each_key(source: DeadLetterSource, ops_on_call: Person) -> None:
     """PostgreSQL can't estimate how many messages have a destination, so it would choose a nested loop for a join."""
     now, keys = timezone.now(), [f"order-{number:02}" for number in range(20)]

@@ -33,6 +33,7 @@ def report_outage(source):
     ProcessTotal.objects.update(postponements=[entry])
 
 
+@pytest.mark.long("dead_letters")
 def test_a_message_is_not_taken_while_its_consumer_puts_messages_off(job, source):
     report_outage(source)
     consumption.record_reading(job)

@@ -18,7 +18,7 @@ from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, W
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, drive, list_states
 
-pytestmark = pytest.mark.brokers
+pytestmark = [pytest.mark.brokers, pytest.mark.long("dead_letters")]
 WORLDS = {"nats": (NatsWorld, servers.run_nats), "rabbitmq": (QuorumWorld, servers.run_rabbitmq)}
 UNSENDABLE = {
     "nats": ([["größe", "x"]], "NATS cannot carry a header called 'größe'."),

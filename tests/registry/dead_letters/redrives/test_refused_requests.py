@@ -89,6 +89,7 @@ def test_only_approvers_confirm_a_restore(ops_on_call):
         recovery.recover_after_restore(by=ops_on_call)
 
 
+@pytest.mark.slow
 def test_a_requester_who_is_no_longer_on_call_confirms_no_destination(source, letter, start_redrive, ops_on_call, paul):
     paul.groups.add(sample_data.get_group("on-call"))
     destinations.add(source, topic="refunds", by=paul)

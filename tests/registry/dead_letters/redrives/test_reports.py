@@ -20,6 +20,7 @@ def list_reports():
     return [notice.text.partition("\n")[0] for notice in notices]
 
 
+@pytest.mark.long("dead_letters")
 def test_result_is_told_once_when_the_messages_have_stayed_away(source, stream, start_redrive, ops_on_call):
     Person.objects.filter(pk=ops_on_call.pk).update(email="ops@example.com", wants_mail=True)
     job = run_cycles(start_redrive(letters.create_letter(source)))
@@ -39,6 +40,7 @@ def test_result_is_told_once_when_the_messages_have_stayed_away(source, stream, 
     assert summary in text(sign_in(ops_on_call).get("/"))
 
 
+@pytest.mark.long("dead_letters")
 def test_stalled_redrive_asks_one_question_that_one_click_answers(source, stream, start_redrive, ops_on_call):
     job = run_cycles(start_redrive(*(letters.create_letter(source) for _ in range(3))))
     assert list_reports() == []
@@ -55,6 +57,7 @@ def test_stalled_redrive_asks_one_question_that_one_click_answers(source, stream
     assert (run_cycles(job).state, len(stream.read_ids())) == ("finished", 3)
 
 
+@pytest.mark.long("dead_letters")
 def test_redrive_that_pauses_itself_says_so(source, start_redrive):
     job = run_cycles(start_redrive(*(letters.create_letter(source, body=b"secret") for _ in range(2))))
     letters.collect(source, BrokerMessage("900", b"secret"))

@@ -43,6 +43,7 @@ def copied() -> Iterator[Callable[[], None]]:
         server.execute(f'DROP DATABASE IF EXISTS "{copy}" WITH (FORCE)')
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.django_db(transaction=True)
 def test_restored_database_pauses_redrives_until_resumed(
     source: DeadLetterSource,

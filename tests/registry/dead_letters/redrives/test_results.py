@@ -24,6 +24,7 @@ def letter(source, start_redrive):
     return sent_letter
 
 
+@pytest.mark.long("dead_letters")
 def test_unknown_result_keeps_its_content_and_a_late_acknowledgement_counts(letter, source, stream):
     wait()
     assert list_states(source) == ["uncertain"]
@@ -33,11 +34,13 @@ def test_unknown_result_keeps_its_content_and_a_late_acknowledgement_counts(lett
     assert list_states(source) == ["presumed_resolved"]
 
 
+@pytest.mark.long("dead_letters")
 def test_consumer_can_still_report_it(letter, source):
     wait()
     assert returns.resolve(source.integration, [letter.redrive_attempts.get().pk]) == 1
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("accident", ["trimmed", "deleted", "dead letters dropped"])
 def test_message_that_the_group_only_passed_is_not_done(letter, source, stream, accident):
     if accident == "trimmed":
@@ -54,6 +57,7 @@ def test_message_that_the_group_only_passed_is_not_done(letter, source, stream, 
     assert list_states(source) == ["uncertain"]
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(("act", "state"), [("all_done", "presumed_resolved"), ("all_reopened", "open")])
 def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory, act, state):
     browser, url = sign_in(ops_on_call), reverse("redrive", args=[wait().pk])
@@ -65,6 +69,7 @@ def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory
     assert ("1 of 1 processed" in text(browser.get(url))) == (act == "all_done")
 
 
+@pytest.mark.long("dead_letters")
 def test_second_retry_is_judged_by_itself(letter, source, stream, ops_on_call, start_redrive):
     first_job = wait()
     browser, url = sign_in(ops_on_call), reverse("letter", args=[letter.pk])
@@ -78,12 +83,14 @@ def test_second_retry_is_judged_by_itself(letter, source, stream, ops_on_call, s
     assert (jobs.get_progress(wait()).stayed_away, jobs.get_progress(first_job).stayed_away) == (1, 0)
 
 
+@pytest.mark.long("dead_letters")
 def test_unknown_result_does_not_hold_back_its_key(letter, source, start_redrive):
     wait()
     letters.create_letter(source, key=b"a", ordering_key="a")
     assert run_cycles(start_redrive()).state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     ("body", "key", "state"),
     [
@@ -98,6 +105,7 @@ def test_second_failure_is_recognized_without_headers(letter, source, body, key,
     assert list_states(source) == [state, "open"]
 
 
+@pytest.mark.long("dead_letters")
 def test_changed_message_with_the_attempt_number_leaves_the_result_unknown(letter, source, stream):
     letters.collect(source, BrokerMessage("900", b"changed", ((ATTEMPT, str(letter.redrive_attempts.get().pk)),)))
     stream.consume()
@@ -105,6 +113,7 @@ def test_changed_message_with_the_attempt_number_leaves_the_result_unknown(lette
     assert list_states(source) == ["uncertain", "open"]
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(("needs_evidence", "trouble"), [(True, waves.WAITING_FOR_PERSON.text), (False, "")])
 def test_without_evidence_only_a_person_is_asked_and_a_program_sees_the_end(
     source, stream, start_redrive, needs_evidence, trouble
@@ -116,6 +125,7 @@ def test_without_evidence_only_a_person_is_asked_and_a_program_sees_the_end(
     assert (job.trouble, job.state == "finished") == (trouble, not needs_evidence)
 
 
+@pytest.mark.long("dead_letters")
 def test_only_the_consumer_or_a_person_answers_the_question(source, stream, start_redrive):
     first, *others = (letters.create_letter(source) for _ in range(3))
     job = run_cycles(start_redrive(first, *others, needs_evidence=True))
@@ -129,6 +139,7 @@ def test_only_the_consumer_or_a_person_answers_the_question(source, stream, star
     assert run_cycles(job).state == "finished"
 
 
+@pytest.mark.slow
 def test_rate_of_a_running_retry_is_changed(source, start_redrive, ops_on_call):
     job = start_redrive(letters.create_letter(source), rate_per_minute=10)
     browser, url = sign_in(ops_on_call), reverse("redrive", args=[job.pk])

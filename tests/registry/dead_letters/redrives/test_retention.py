@@ -67,7 +67,7 @@ def count_waiting(source: DeadLetterSource, by: Person) -> list[int]:
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letter_that_keeps_failing_is_counted_and_kept_until_a_person_decides(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -93,6 +93,7 @@ def test_retention_of_an_old_letter_starts_when_it_is_set_aside(source: DeadLett
     assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (1, ["expired"])
 
 
+@pytest.mark.slow
 def test_old_letter_can_be_reopened_after_its_redrive(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:

@@ -41,6 +41,7 @@ def sent_attempt(source: DeadLetterSource, stream: Stream, start_redrive: StartR
     return RedriveAttempt.objects.select_related("letter", "item").get()
 
 
+@pytest.mark.long("dead_letters")
 def test_returned_letter_descends_from_the_redriven_letter(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -55,6 +56,7 @@ def test_returned_letter_descends_from_the_redriven_letter(
     ), "twice changes nothing more"
 
 
+@pytest.mark.slow
 def test_returned_letter_is_only_parked_at_the_redrive_limit(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -66,6 +68,7 @@ def test_returned_letter_is_only_parked_at_the_redrive_limit(
     )
 
 
+@pytest.mark.slow
 def test_forged_attempt_numbers_are_ignored(source: DeadLetterSource, sent_attempt: RedriveAttempt) -> None:
     for number in ("", "0", "-1", "x", "9" * 30, "1e3", "\u0661", "123456789"):
         forged = BrokerMessage(
@@ -75,6 +78,7 @@ def test_forged_attempt_numbers_are_ignored(source: DeadLetterSource, sent_attem
     assert list_states(source) == ["published"]
 
 
+@pytest.mark.slow
 def test_mismatched_redrive_headers_are_rejected_with_a_reason(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -94,6 +98,7 @@ def test_mismatched_redrive_headers_are_rejected_with_a_reason(
     assert list_states(source) == ["published"]
 
 
+@pytest.mark.slow
 def test_letter_may_return_before_its_confirmation_is_stored(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -111,6 +116,7 @@ def test_letter_may_return_before_its_confirmation_is_stored(
     assert RedriveItem.objects.get().came_back
 
 
+@pytest.mark.slow
 def test_return_of_an_uncertain_letter_proves_its_delivery(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -126,6 +132,7 @@ def test_return_of_an_uncertain_letter_proves_its_delivery(
     assert RedriveItem.objects.get().state == "sent"
 
 
+@pytest.mark.long("dead_letters")
 def test_any_returned_letter_pauses_the_first_waves(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -141,6 +148,7 @@ def test_any_returned_letter_pauses_the_first_waves(
     assert len(stream.read_ids()) == 30
 
 
+@pytest.mark.long("dead_letters")
 def test_return_rate_above_the_threshold_stops_the_redrive(
     source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:
@@ -162,6 +170,7 @@ def test_return_rate_above_the_threshold_stops_the_redrive(
     assert waves.find_stop_reason(job) == "", "somebody looked at those"
 
 
+@pytest.mark.long("dead_letters")
 def test_an_attempts_number_cannot_be_guessed(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -179,12 +188,14 @@ def test_an_attempts_number_cannot_be_guessed(
     assert returns.resolve(factories.get_integration(source), [*range(1, 200), *near]) == 0
 
 
+@pytest.mark.slow
 def test_consumer_report_resolves_a_letter_once(source: DeadLetterSource, sent_attempt: RedriveAttempt) -> None:
     assert returns.resolve(factories.get_integration(source), [sent_attempt.pk, sent_attempt.pk + 1]) == 1
     assert list_states(source) == ["resolved"]
     assert returns.resolve(factories.get_integration(source), [sent_attempt.pk]) == 0
 
 
+@pytest.mark.slow
 def test_consumer_may_report_before_the_confirmation_is_stored(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -215,6 +226,7 @@ def test_consumer_may_report_before_the_confirmation_is_stored(
     ]
 
 
+@pytest.mark.long("dead_letters")
 def test_consumer_report_settles_a_letter_after_a_worker_crash(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -232,6 +244,7 @@ def test_consumer_report_settles_a_letter_after_a_worker_crash(
     assert (list_states(source), len(stream.read_ids())) == (["resolved", "presumed_resolved"], 2)
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("outcome", ["confirmed", "refused", "unknown", "not_sent"])
 def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
     source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch, outcome: str
@@ -260,6 +273,7 @@ def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
     assert drive(release_lease(job)).state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 def test_collection_recognizes_a_returned_letter(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -315,6 +329,7 @@ def list_state_history(source: DeadLetterSource) -> list[str]:
     return list(source.letters.get().moves.order_by("version").values_list("became", flat=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cancelled", [False, True], ids=["queued", "open"])
 def test_letter_marked_not_arrived_is_not_resent_after_returning(
     source: DeadLetterSource,
@@ -332,6 +347,7 @@ def test_letter_marked_not_arrived_is_not_resent_after_returning(
     assert len(stream.read_ids()) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cancelled", [False, True], ids=["queued", "open"])
 def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
     source: DeadLetterSource, stream: Stream, said_not_to_have_arrived: Callable[..., RedriveJob], cancelled: bool
@@ -346,6 +362,7 @@ def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
     assert len(stream.read_ids()) == 1
 
 
+@pytest.mark.slow
 def test_resolved_letter_is_skipped_by_another_redrive(
     source: DeadLetterSource,
     stream: Stream,
@@ -371,6 +388,7 @@ def set_read_through(at: datetime | None) -> None:
     DeadLetterSource.objects.update(read_through_at=at)
 
 
+@pytest.mark.slow
 def test_next_wave_waits_until_the_return_window_was_read(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -397,6 +415,7 @@ def test_next_wave_waits_until_the_return_window_was_read(
     assert job.wave == 1
 
 
+@pytest.mark.slow
 def test_redrive_waits_while_its_source_is_not_being_read(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -413,6 +432,7 @@ def test_redrive_waits_while_its_source_is_not_being_read(
     assert sending.advance(job.pk) == 1
 
 
+@pytest.mark.slow
 def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -426,6 +446,7 @@ def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     assert DeadLetter.objects.get().why == "It was taken, and didn't come back within 10 minutes."
 
 
+@pytest.mark.slow
 def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -436,6 +457,7 @@ def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
     assert DeadLetter.objects.get(state="uncertain").why == results.UNREAD_REASON
 
 
+@pytest.mark.slow
 def test_redrive_pauses_when_its_source_becomes_count_only(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:

@@ -15,6 +15,7 @@ from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import gather
 
 
+@pytest.mark.slow
 def test_a_queued_message_is_skipped_if_its_origin_gets_another_destination(source, stream, start_redrive, paul):
     job = start_redrive(letters.create_letter(source, headers=[("topic_poisoned", stream.name)]))
     gather(job)
@@ -24,6 +25,7 @@ def test_a_queued_message_is_skipped_if_its_origin_gets_another_destination(sour
     assert (stream.messages(), redriving.list_states(source)) == ([], ["open"])
 
 
+@pytest.mark.slow
 def test_a_redrive_still_needs_its_approval_after_a_restore(source, start_redrive, ops_on_call, zoe):
     letters.set_second_person_limit(source, 0)
     job = start_redrive(letters.create_letter(source))
@@ -32,6 +34,7 @@ def test_a_redrive_still_needs_its_approval_after_a_restore(source, start_redriv
     assert jobs.resume(job, by=ops_on_call).state == "awaiting_approval"
 
 
+@pytest.mark.long("dead_letters")
 def test_an_idempotency_key_belongs_to_one_source(source, approved, start_redrive, ops_on_call):
     other_source = letters.create_source(approved, source.broker, by=ops_on_call, topic=source.topic)
     letters.create_letter(source)
@@ -41,6 +44,7 @@ def test_an_idempotency_key_belongs_to_one_source(source, approved, start_redriv
         redriving.start_redrive(other_source, key="nightly", by=ops_on_call)
 
 
+@pytest.mark.long("dead_letters")
 def test_an_edit_that_is_a_new_event_is_sent_with_its_new_id(source, stream, start_redrive, ops_on_call, zoe):
     letter = letters.create_letter(source)
     edit = edits.edit(letter, body=None, headers=[], reason="Seen before", is_new_event=True, by=ops_on_call)
@@ -50,6 +54,7 @@ def test_an_edit_that_is_a_new_event_is_sent_with_its_new_id(source, stream, sta
     assert stream.read_ids() == [edit.wire_id] != [letter.wire_id]
 
 
+@pytest.mark.slow
 def test_a_message_waits_for_an_older_one_of_its_key_that_was_collected_later(source, start_redrive):
     newest, middle, oldest = (
         letters.create_letter(source, key=b"same", died_at=timezone.now() - timedelta(hours=age)) for age in (1, 2, 3)
@@ -59,6 +64,7 @@ def test_a_message_waits_for_an_older_one_of_its_key_that_was_collected_later(so
     assert [claim.attempt.letter for claim in claiming.claim(outer_lease, resends=False)] == [oldest]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("outcome", "state"), [("confirmed", "published"), ("refused", "uncertain")])
 def test_only_a_late_confirmation_ends_the_doubt_about_a_resend(source, start_redrive, outcome, state):
     job = start_redrive(letters.create_letter(source))
@@ -71,6 +77,7 @@ def test_only_a_late_confirmation_ends_the_doubt_about_a_resend(source, start_re
     assert redriving.list_states(source) == [state]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stop_percent", "reason"), [(49, "Of the last 2 messages, 1 was refused."), (50, "")])
 def test_a_redrive_stops_only_above_its_limit(source, start_redrive, monkeypatch, stop_percent, reason):
     monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 2)
@@ -88,6 +95,7 @@ def test_a_limit_counts_only_open_messages(source, ops_on_call):
     assert list(Selector.read({"limit": 1}).select(source)) == [second]
 
 
+@pytest.mark.slow
 def test_queued_messages_count_towards_what_one_person_may_send(source, start_redrive):
     letters.set_second_person_limit(source, 1)
     first, second = (gather(start_redrive(letters.create_letter(source))).job for _ in range(2))

@@ -23,6 +23,7 @@ def colleague(cora):
     return cora
 
 
+@pytest.mark.slow
 def test_an_edit_after_the_plan_needs_an_approval(source, start_redrive, ops_on_call):
     letter = letters.create_letter(source)
     job = start_redrive()
@@ -30,6 +31,7 @@ def test_an_edit_after_the_plan_needs_an_approval(source, start_redrive, ops_on_
     assert (job.needs_second, gather(job).job.state) == (False, "awaiting_approval")
 
 
+@pytest.mark.slow
 def test_each_source_has_its_own_allowance(source, approved, ops_on_call):
     letters.set_second_person_limit(source, 1)
     other_source = letters.create_source(approved, source.broker, by=ops_on_call, topic=source.topic)
@@ -59,21 +61,25 @@ def test_reviewing_alone_does_not_lift_the_rule_by_design(source, ops_on_call, a
     assert second_person.explain_for_discard(source, 2, by=ops_on_call) == "there are more than 1"
 
 
+@pytest.mark.slow
 def test_an_approval_outlasts_a_pause(unapproved, ops_on_call, zoe):
     job = jobs.pause(jobs.approve(unapproved, by=zoe), by=ops_on_call)
     assert jobs.resume(job, by=ops_on_call).state == "canary"
 
 
+@pytest.mark.slow
 def test_the_messages_of_an_approved_redrive_are_uncertain_after_a_restore(unapproved, source, zoe):
     jobs.approve(unapproved, by=zoe)
     recovery.recover_after_restore(by=zoe)
     assert redriving.list_states(source) == ["uncertain"]
 
 
+@pytest.mark.slow
 def test_the_requester_can_return_to_the_approved_rate(unapproved, ops_on_call, zoe):
     job = jobs.change_rate(jobs.approve(unapproved, by=zoe), 10, by=ops_on_call)
     assert jobs.change_rate(job, 60, by=ops_on_call).rate_per_minute == 60
 
 
+@pytest.mark.slow
 def test_a_colleague_can_exceed_the_approved_rate(unapproved, colleague, zoe):
     assert jobs.change_rate(jobs.approve(unapproved, by=zoe), 61, by=colleague).rate_per_minute == 61

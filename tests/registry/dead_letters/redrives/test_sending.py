@@ -41,6 +41,7 @@ from tests.registry.dead_letters.redrives.redriving import (
 )
 
 
+@pytest.mark.long("dead_letters")
 def test_letter_is_resent_with_its_body_and_tracking_headers(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -67,6 +68,7 @@ def test_letter_is_resent_with_its_body_and_tracking_headers(
     assert [move.became for move in letter.moves.all()] == ["open", "queued", "publishing", "published"]
 
 
+@pytest.mark.slow
 def test_letter_without_its_original_body_is_sent_only_if_edited(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -85,6 +87,7 @@ def test_letter_without_its_original_body_is_sent_only_if_edited(
     assert placeholder.state == "open"
 
 
+@pytest.mark.long("dead_letters")
 def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     DeadLetterSource.objects.update(returns_within_seconds=1)
     letters = [factories.create_letter(source) for _ in range(20)]
@@ -99,6 +102,7 @@ def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, sta
     assert stream.read_ids() == [letter.wire_id for letter in letters]
 
 
+@pytest.mark.long("dead_letters")
 def test_cancelling_a_redrive_reopens_waiting_letters(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -121,6 +125,7 @@ def test_cancelling_a_redrive_reopens_waiting_letters(
     assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).ends_at) == (0, 1, None)
 
 
+@pytest.mark.slow
 def test_critical_redrive_waits_for_a_second_approver(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -139,6 +144,7 @@ def test_critical_redrive_waits_for_a_second_approver(
     assert list(kinds) == ["redrive.requested", "redrive.approved", "redrive.finished"]
 
 
+@pytest.mark.slow
 def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -153,6 +159,7 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     assert drive(job).state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -182,6 +189,7 @@ def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     assert stream.read_ids() == [early.wire_id, other.wire_id, early.wire_id, late.wire_id]
 
 
+@pytest.mark.slow
 def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, start_redrive: StartRedrive) -> None:
     """The search text was valid when the redrive was created, but is too short for the current rules."""
     letter = factories.create_letter(source)
@@ -213,6 +221,7 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
         sending.advance(job.pk)
 
 
+@pytest.mark.slow
 def test_undelivered_letter_of_an_ended_redrive_is_reopened(
     source: DeadLetterSource,
     stream: Stream,
@@ -251,6 +260,7 @@ def select_messages(job: RedriveJob) -> RedriveJob:
     return job
 
 
+@pytest.mark.long("dead_letters")
 def test_refused_letter_is_not_overtaken_by_the_same_key(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -272,6 +282,7 @@ def test_refused_letter_is_not_overtaken_by_the_same_key(
     ]
 
 
+@pytest.mark.long("dead_letters")
 def test_redrive_waits_for_an_older_letter_in_another_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -286,6 +297,7 @@ def test_redrive_waits_for_an_older_letter_in_another_redrive(
     assert stream.read_ids() == [old.wire_id, young.wire_id]
 
 
+@pytest.mark.long("dead_letters")
 def test_do_not_retry_letters_are_skipped_unless_overridden(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -300,6 +312,7 @@ def test_do_not_retry_letters_are_skipped_unless_overridden(
     assert stream.read_ids() == [good.wire_id, bad.wire_id]
 
 
+@pytest.mark.slow
 def test_newest_edit_is_sent_after_second_approval(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -316,6 +329,7 @@ def test_newest_edit_is_sent_after_second_approval(
     assert (message["tenant"], message["message-id"]) == ("red", letter.wire_id)
 
 
+@pytest.mark.slow
 def test_letter_with_a_deleted_payload_is_skipped(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -326,6 +340,7 @@ def test_letter_with_a_deleted_payload_is_skipped(
     assert (stream.read_ids(), list_states(source)) == ([intact.wire_id], ["open", "presumed_resolved"])
 
 
+@pytest.mark.slow
 def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     for _ in range(5):
         factories.create_letter(source)
@@ -396,6 +411,7 @@ def test_only_the_requester_starts_a_drafted_redrive(
         jobs.start(job, by=ops_on_call)
 
 
+@pytest.mark.slow
 def test_single_drive_call_advances_every_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -407,6 +423,7 @@ def test_single_drive_call_advances_every_redrive(
     assert background.drive_redrives() == 0
 
 
+@pytest.mark.slow
 def test_letter_that_does_not_return_is_presumed_resolved(
     source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:

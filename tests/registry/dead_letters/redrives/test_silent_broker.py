@@ -33,6 +33,7 @@ def list_remarks(job):
     return [remark.text for remark in queue_states.load(job.source).remarks]
 
 
+@pytest.mark.slow
 def test_only_the_brokers_own_word_says_that_a_message_was_not_taken(job, stream, monkeypatch):
     consumption.record_reading(job)
     assert list_remarks(job) == ["1 sent, not taken by a consumer"]
@@ -47,6 +48,7 @@ def test_only_the_brokers_own_word_says_that_a_message_was_not_taken(job, stream
     assert list_remarks(job) == []
 
 
+@pytest.mark.long("dead_letters")
 def test_a_redrive_that_waits_for_its_broker_asks_for_no_answer(source, stream, ops_on_call):
     job = redriving.start_redrive(source, letters.create_letter(source), by=ops_on_call)
     RedriveJob.objects.update(state="running", question=RedriveJob.Question.BLOCKED)

@@ -49,11 +49,13 @@ def read_mark(stream, start_redrive):
     return redrive
 
 
+@pytest.mark.long("dead_letters")
 def test_each_redrive_names_the_other_groups_of_the_live_record(create_letter, read_mark, stream):
     earlier_mark = json.dumps({"topic": stream.name, "groups": ["billing"]})
     assert read_mark(create_letter(**{MARK: earlier_mark})) == {"topic": stream.name, "groups": ["mailer"]}
 
 
+@pytest.mark.slow
 def test_a_group_of_another_live_record_may_skip_too(create_letter, read_mark, stream, approved):
     IndexedTopic.objects.create(
         revision=approved.releases.first().revision, name=stream.name, consumer_groups=["audit"]
@@ -61,6 +63,7 @@ def test_a_group_of_another_live_record_may_skip_too(create_letter, read_mark, s
     assert read_mark(create_letter())["groups"] == ["audit", "mailer"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("group", ["billing", "old-billing"])
 def test_the_dialog_says_when_no_group_skips(create_letter, source, stream, ops_on_call, group):
     create_letter(**{"x-registry-group": group})
@@ -68,6 +71,7 @@ def test_the_dialog_says_when_no_group_skips(create_letter, source, stream, ops_
     assert ("so no group skips it" in text(open_dialog(ops_on_call, source))) == (group != "billing")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "headers", [{"x-registry-group": "renamed"}, {"x-registry-group": ""}, {"x-registry-topic": ""}], ids=str
 )
@@ -76,6 +80,7 @@ def test_no_mark_unless_the_live_record_names_the_group_on_that_topic(create_let
     assert read_mark(create_letter(**headers, **{MARK: earlier_mark})) is None
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("topic_kind", ["queue"])
 def test_no_mark_on_a_queue(create_letter, read_mark):
     assert read_mark(create_letter()) is None
@@ -85,12 +90,14 @@ def refuse(_):
     raise BrokerError("This user may not describe the topic.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_compacted", [lambda _: True, refuse])
 def test_no_mark_on_a_topic_that_may_be_compacted(create_letter, read_mark, monkeypatch, is_compacted):
     monkeypatch.setattr(redis_streams.RedisStreams, "is_compacted", is_compacted)
     assert read_mark(create_letter()) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_new_event", [False, True])
 def test_a_new_event_is_for_all_groups_and_loses_its_position(
     create_letter, read_mark, stream, ops_on_call, is_new_event

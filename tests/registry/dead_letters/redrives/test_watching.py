@@ -40,6 +40,7 @@ def job(source: DeadLetterSource, start_redrive: StartRedrive) -> RedriveJob:
     return run_cycles(start_redrive())
 
 
+@pytest.mark.long("dead_letters")
 def test_stopped_consumer_holds_back_the_waves_and_nothing_is_presumed(job: RedriveJob, stream: Stream) -> None:
     let_time_pass(3_600)
     assert run_cycles(job).trouble == waves.WAITING_FOR_CONSUMER.text
@@ -48,6 +49,7 @@ def test_stopped_consumer_holds_back_the_waves_and_nothing_is_presumed(job: Redr
     assert len(stream.read_ids()) == 1
 
 
+@pytest.mark.long("dead_letters")
 def test_wave_waits_a_short_time_after_the_message_was_read(job: RedriveJob, stream: Stream) -> None:
     let_time_pass(3_600)
     stream.consume()
@@ -64,6 +66,7 @@ def test_wave_waits_a_short_time_after_the_message_was_read(job: RedriveJob, str
     assert estimate_seconds(5_000, 60) == 5_000 + 2 * 30
 
 
+@pytest.mark.long("dead_letters")
 def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, stream: Stream) -> None:
     RedriveJob.objects.update(wave=2, state="running")
     let_time_pass(301)
@@ -73,6 +76,7 @@ def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, strea
     assert run_cycles(job).state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 def test_unknown_group_and_unreachable_broker_are_named(job: RedriveJob, stream: Stream) -> None:
     stream.client.xgroup_destroy(stream.name, "payment-workers")
     assert read_note(job).endswith(f"The broker knows no consumer group payment-workers of {stream.name}.")
@@ -80,6 +84,7 @@ def test_unknown_group_and_unreachable_broker_are_named(job: RedriveJob, stream:
     assert "The broker doesn't say whether it was taken. Redis is not responding" in read_note(job)
 
 
+@pytest.mark.long("dead_letters")
 def test_user_can_stop_waiting_for_one_wave(
     job: RedriveJob, stream: Stream, ops_on_call: Person, mallory: Person
 ) -> None:
@@ -101,9 +106,11 @@ class TestDesignWithoutGroups:
         del document["topics"][0]["consumer_groups"]
         return document
 
+    @pytest.mark.long("dead_letters")
     def test_groups_of_the_broker_are_waited_for(self, job: RedriveJob) -> None:
         assert "payment-workers has not taken" in read_note(job)
 
+    @pytest.mark.long("dead_letters")
     def test_without_any_group_the_result_is_unknown(self, job: RedriveJob, stream: Stream) -> None:
         stream.client.xgroup_destroy(stream.name, "payment-workers")
         let_time_pass(601)
@@ -132,6 +139,7 @@ def interrupted(source: DeadLetterSource, stream: Stream, start_redrive: StartRe
     return job
 
 
+@pytest.mark.long("dead_letters")
 def test_uncertain_messages_are_found_and_the_rest_is_decided_together(
     interrupted: RedriveJob, source: DeadLetterSource, stream: Stream, ops_on_call: Person
 ) -> None:

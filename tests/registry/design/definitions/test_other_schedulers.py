@@ -20,6 +20,7 @@ PARTS = (
 )
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.programs
 @pytest.mark.parametrize("day", ["2027-01-01", "2027-03-12", "2027-03-26", "2027-10-29"])
 def test_calendar_expressions_run_when_systemd_says(day):

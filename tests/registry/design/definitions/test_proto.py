@@ -76,7 +76,7 @@ def test_public_sources_are_valid_apart_from_missing_imports(name: str) -> None:
     assert proto.read(sample(name)).problems == ()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_parser_reads_the_same_content_as_protoc(tmp_path: Path) -> None:
     sources = [source for source in protoc.read_corpus() if not protoc.list_errors(source, tmp_path)]
     sources.append(

@@ -147,7 +147,7 @@ def test_a_suggested_deadline_is_accepted(text):
     assert all(parse_deadline(suggestion).zone for suggestion in suggestions.split(" or "))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.filterwarnings("ignore")
 def test_the_region_is_asked_for_wherever_regions_differ():
     def list_closed_days(country, region=None):

@@ -40,6 +40,7 @@ def list_runs(text):
     return list(takewhile(lambda moment: moment < datetime(2032, 6, 1, tzinfo=UTC), times))
 
 
+@pytest.mark.long("authoring")
 def test_the_verdict_follows_a_plain_list_of_the_runs_of_another_year():
     runs = {text: list_runs(text) for group in SPELLINGS for text in group}
     for first, *others in SPELLINGS:

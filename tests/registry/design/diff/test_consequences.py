@@ -224,6 +224,7 @@ def test_first_version_lists_its_main_figures() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_every_consequence_leads_to_a_field() -> None:
     sections = set(documents.parse(SAMPLE).model_dump())
     for changes, _ in CASES:

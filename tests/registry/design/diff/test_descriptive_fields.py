@@ -46,7 +46,7 @@ def observe(record: DesignRecord) -> dict[str, Any]:
     return outputs
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_of_all_fields_only_the_listed_ones_describe_and_nothing_follows_from_them() -> None:
     observed = observe(FULL)
     assert any(observed["receivers"].values())

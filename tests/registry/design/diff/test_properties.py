@@ -78,17 +78,20 @@ def shuffle_items(value: Any, rng: random.Random) -> Any:
     return value
 
 
+@pytest.mark.long("review")
 @given(records())
 def test_a_record_does_not_differ_from_itself(record: DesignRecord) -> None:
     again = documents.parse(documents.dump(record))
     assert (compare(record, again), describe_consequences(record, again)) == ([], [])
 
 
+@pytest.mark.long("review")
 @given(records(), records())
 def test_applying_the_changes_gives_the_new_record(old: DesignRecord, new: DesignRecord) -> None:
     assert documents.dump(apply_changes(compare(old, new), old)) == documents.dump(new)
 
 
+@pytest.mark.long("review")
 @given(records(), records())
 def test_every_change_path_resolves_to_its_value(old: DesignRecord, new: DesignRecord) -> None:
     for change in compare(old, new):
@@ -127,6 +130,7 @@ def build_record_with_parameters(*parameters: dict[str, Any]) -> DesignRecord:
     return DesignRecord.model_validate({"contracts": [{"name": "api", "operations": [operation]}]})
 
 
+@pytest.mark.long("review")
 @given(records(), records())
 @example(build_record_with_parameters(), build_record_with_parameters({}))
 @example(build_record_with_parameters({}), build_record_with_parameters())

@@ -24,7 +24,7 @@ RELEASED_WORDING = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_of_all_fields_only_the_declared_texts_are_wording_and_nothing_reads_them() -> None:
     outputs = render_outputs(FULL)
     assert outputs["openslo"]

@@ -27,6 +27,7 @@ def test_duration_has_the_unit_that_people_say(length_ms: int, text: str) -> Non
     assert format_ms(length_ms) == text
 
 
+@pytest.mark.slow
 def test_shown_duration_is_read_back_as_the_same_value() -> None:
     generator = random.Random(1)
     for _ in range(400):

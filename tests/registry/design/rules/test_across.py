@@ -361,6 +361,7 @@ def test_survey_reports_each_problem_once() -> None:
     assert {entry.finding.code for entry in entries}.isdisjoint(MIRRORS)
 
 
+@pytest.mark.long("authoring")
 @given(
     call_records("shop", "orders", retries=st.integers(3, 6)),
     call_records("orders", "payments", retries=st.integers(3, 6)),

@@ -2,6 +2,7 @@
 two records.
 """
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -150,6 +151,7 @@ def test_more_retries_below_a_retrying_caller_have_a_text_and_a_verdict(before, 
     assert list_impacts(after, after, caller=caller) == []
 
 
+@pytest.mark.long("authoring")
 @given(records(), records(), records())
 def test_any_records_can_be_compared_and_equal_ones_have_no_impact(before, after, third):
     list_impacts(before, after, third=third)

@@ -36,7 +36,7 @@ def try_repairs(record: DesignRecord) -> set[str]:
     return codes
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_repairs_leave_nothing_of_their_rule_in_its_case() -> None:
     repaired_codes = set()
     for changes, [(code, *_), *_] in CASES:

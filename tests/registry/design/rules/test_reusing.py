@@ -22,7 +22,7 @@ def compare_with_full_check(document, catalog=CATALOG):
     return {finding.code for finding in findings if finding.path.startswith("contracts[kept]")}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_case_of_each_rule_is_found_after_the_sample_has_passed():
     compare_with_full_check(SAMPLE)
     for changes, _ in CASES:

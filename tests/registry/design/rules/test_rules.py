@@ -10,6 +10,7 @@ from tests.strategies import records
 from .sample import CATALOG, SAMPLE
 
 
+@pytest.mark.long("authoring")
 @given(records())
 def test_any_record_can_be_checked_and_every_finding_points_at_a_field(record: DesignRecord) -> None:
     findings = check(record, Catalog(systems=frozenset({"a"})))

@@ -31,6 +31,7 @@ NAMES = [dialect.name for dialect in DIALECTS]
 FORCED = st.sampled_from([None, "open", "closed"])
 
 
+@pytest.mark.long("releases")
 @given(records(), FORCED)
 def test_any_record_is_written_in_every_dialect(record: DesignRecord, forced: str | None) -> None:
     served = compile_settings(record, "production")

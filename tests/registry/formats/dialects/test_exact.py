@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
@@ -61,6 +62,7 @@ POLICIES = st.fixed_dictionaries({
 })  # fmt: skip
 
 
+@pytest.mark.long("releases")
 @given(policy=POLICIES, is_idempotent=st.booleans())
 @example(policy={"retry": WAITING}, is_idempotent=True)
 @example(policy={"retry": WAITING | {"retry_on_statuses": [503], "jitter": "full"}}, is_idempotent=True)

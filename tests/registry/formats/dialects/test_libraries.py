@@ -67,7 +67,7 @@ def test_grpc_retries_only_the_designs_status_codes() -> None:
     assert len(provider.asked_at) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_grpc_ends_a_call_at_the_files_timeout() -> None:
     config = render_sample(
         "grpc-service-config",
@@ -190,7 +190,7 @@ def test_opossum_opens_when_every_call_fails() -> None:
 # --- Envoy ---
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_envoy_protobufs_accept_every_cluster_and_route() -> None:
     for changes in CASES.values():
         served = compile_settings(documents.parse(edit_sample(changes)), "production")
@@ -207,6 +207,7 @@ def test_envoy_protobufs_accept_every_cluster_and_route() -> None:
         assert action.timeout.total_seconds() == (8 if retries else 2)
 
 
+@pytest.mark.long("releases")
 def test_envoy_protobufs_refuse_unknown_fields() -> None:
     with pytest.raises(KeyError):
         get_message_class("envoy.config.cluster.v3", "Cluster").from_dict({"nmae": "x"})

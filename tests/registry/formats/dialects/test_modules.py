@@ -32,7 +32,7 @@ def test_node_libraries_follow_their_files(dialect, extra_cases, tmp_path):
     assert has_waited(providers)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_tenacity_follows_its_file():
     with (
         check_cases("tenacity", "slow-attempt") as (text, calls, statuses, providers),

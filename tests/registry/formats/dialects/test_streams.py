@@ -64,6 +64,7 @@ def grpc_port():
         server.stop(None).wait()
 
 
+@pytest.mark.long("formats")
 @pytest.mark.parametrize(
     "name",
     [

@@ -112,6 +112,7 @@ def test_a_contract_at_the_same_address_keeps_its_prohibition(dialect: str, cont
     assert list_repeated(dialect, both, BEHAVIOURS["never-post"].calls) == []
 
 
+@pytest.mark.slow
 def test_operations_beyond_the_rules_of_an_http_route_are_not_repeated(contracts: dict[str, Any]) -> None:
     contract = contracts["with-key"]
     operations = [{"name": f"a-{n}", "path": f"/a/{n}", "retry": contract["retry"]} for n in range(20)]

@@ -182,6 +182,7 @@ def test_backstage_links_both_sides_to_the_api():
     assert specs["orders.payments-api"]["owner"] == "payments"
 
 
+@pytest.mark.long("document")
 @given(records())
 def test_any_record_is_exported_or_refused_with_a_reason(record):
     for exporter in exporters.FOR_TOOLS:

@@ -3,6 +3,7 @@
 import re
 from html.parser import HTMLParser
 
+import pytest
 from hypothesis import example, given
 
 from registry.design.record import DesignRecord, documents
@@ -59,6 +60,7 @@ def test_page_is_self_contained_and_shows_the_content_hash() -> None:
     assert f"Content hash of this version: {documents.hash_content(record)}" in text
 
 
+@pytest.mark.long("document")
 @given(records())
 @example(documents.parse({"notes": [{"text": "> *a* ~~b~~ <b>c <script>\n\n---\n![x](y)"}]}))
 def test_record_content_is_escaped(record: DesignRecord) -> None:

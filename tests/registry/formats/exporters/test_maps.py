@@ -170,6 +170,7 @@ def render_svg(graph: Graph, **options: Any) -> str:
     )
 
 
+@pytest.mark.slow
 def test_the_same_map_is_always_arranged_in_the_same_way() -> None:
     graph = build_graph(CHAIN)
     assert build_layout_request(graph) == build_layout_request(build_graph(reversed(CHAIN)))
@@ -214,6 +215,7 @@ def test_unaffected_systems_are_dimmed() -> None:
     assert roles == {"shop": "map-place", "stock": "map-place is-focus", "depot": "map-place is-dim"}
 
 
+@pytest.mark.long("document")
 @given(st.lists(st.tuples(NAMES, NAMES, NAMES), min_size=1, max_size=4))
 def test_map_is_well_formed_for_any_names(
     names: list[tuple[str, str, str]],

@@ -180,6 +180,7 @@ def test_text_cannot_become_markup() -> None:
     assert r"**Business Purpose:** a\|b \<script> \*\*x\*\*<br>## 3. y \`z\`" in exported
 
 
+@pytest.mark.long("document")
 @given(records())
 def test_rendered_markdown_shows_user_text_unchanged(record: DesignRecord) -> None:
     normalized = documents.parse(documents.dump(record) | {"notes": []})
@@ -206,6 +207,7 @@ def test_demo_record_survives_a_round_trip(path: Path) -> None:
     assert imported.left_out == ()
 
 
+@pytest.mark.long("document")
 @given(records())
 @example(documents.parse({"overview": {"purpose": "An empty comment is <!---->."}}))
 def test_round_trip_loses_only_invisible_characters(record: DesignRecord) -> None:

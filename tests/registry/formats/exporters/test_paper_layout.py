@@ -62,6 +62,7 @@ def test_a_flat_diagram_shares_its_page(box_count):
     assert "Afterwards" in page.text
 
 
+@pytest.mark.long("document")
 def test_a_long_layout_is_one_table_with_its_head_on_each_page():
     pdf = export("pdf", build_layout(500))
     assert_legible(pdf, {f"SETTLEMENT_AMOUNT_{number}" for number in range(500)})

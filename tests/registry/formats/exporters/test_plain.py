@@ -19,6 +19,7 @@ DEMO = PROJECT / "registry" / "demo" / "integrations"
 SCHEMA = Draft202012Validator(documents.build_json_schema())
 
 
+@pytest.mark.long("document")
 @given(records())
 def test_any_record_survives_a_round_trip(record: DesignRecord) -> None:
     document = documents.dump(record)
@@ -26,6 +27,7 @@ def test_any_record_survives_a_round_trip(record: DesignRecord) -> None:
     assert parse_untrusted(write_yaml(record), "yaml") == document
 
 
+@pytest.mark.long("document")
 @given(records())
 def test_export_matches_the_published_schema_and_is_stable(record: DesignRecord) -> None:
     normalized = documents.parse(documents.dump(record))

@@ -44,6 +44,7 @@ def test_the_document_is_complete(name):
     assert [form for form in ("$schema", "PT15M", "retry_with_backoff", "Not stated") if form in text] == []
 
 
+@pytest.mark.long("document")
 @pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_struck_text_is_marked_wherever_it_stands(name):
@@ -53,6 +54,7 @@ def test_struck_text_is_marked_wherever_it_stands(name):
     assert text.count("Old") == text.count("[deleted: Old]")
 
 
+@pytest.mark.long("document")
 @pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_an_empty_chapter_keeps_its_number_and_has_no_blocks(name):
@@ -88,6 +90,7 @@ def test_markup_stays_text_and_invisible_characters_are_shown(name):
     assert "U+202E" in text
 
 
+@pytest.mark.slow
 def test_the_files_do_not_depend_on_the_clock():
     assert b"(D:20260102" in export("pdf", {}) == export("pdf", {})
     with zipfile.ZipFile(io.BytesIO(export("docx", {}))) as parts:
@@ -132,6 +135,7 @@ def test_a_huge_document_is_refused():
         export("pdf", {"notes": [{"title": "a", "text": "```" + "\na" * 20_001 + "\n```"}]})
 
 
+@pytest.mark.long("document")
 @settings(max_examples=3)
 @given(records())
 def test_any_record_opens_in_word(record):

@@ -1,5 +1,6 @@
 """An import adds to a draft, and removes nothing."""
 
+import pytest
 from hypothesis import given
 
 from registry.design.record import DesignRecord, documents
@@ -43,6 +44,7 @@ def test_draft_wins_a_conflict() -> None:
     assert merged.document["contracts"][0]["protocol"] == "rest"
 
 
+@pytest.mark.long("importing")
 @given(records())
 def test_merging_with_nothing_or_itself_changes_nothing(record: DesignRecord) -> None:
     document = documents.dump(documents.parse(documents.dump(record)))

@@ -1,5 +1,7 @@
 """The consumer and provider chosen by the user are used in the whole document."""
 
+import pytest
+
 from registry.formats.importers import ImportOptions, Sides, apply_sides, guess_sides, read
 
 from .corpus import read_sample
@@ -7,6 +9,7 @@ from .corpus import read_sample
 CATALOG_SYSTEMS = {"van-tracker": {"team": "delivery", "contact": "delivery@example.com"}}
 
 
+@pytest.mark.slow
 def test_a_file_that_describes_one_side_leaves_the_other_open() -> None:
     assert guess_sides(read(read_sample("van-positions.asyncapi3.yaml"))) == Sides("van-tracker-events", "", "provider")
     assert guess_sides(read(read_sample("orders.openapi.yaml"))) == Sides("orders-api", "", "provider")

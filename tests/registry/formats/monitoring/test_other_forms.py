@@ -84,6 +84,7 @@ def test_other_peoples_alerts_still_reach_the_root_receiver(texts, tmp_path, nam
         assert find_receivers(tmp_path / "merged.yml", *labels.split()) == ["ours"]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_additions_to_the_whole_file_keep_their_alerts(tmp_path):
     """The integration has no routes. Its operator has set a root receiver, and added the registry as 0.11.0 said."""

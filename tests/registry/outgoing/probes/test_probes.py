@@ -81,6 +81,7 @@ def folder(tmp_path: Path) -> Path:
     return out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "scheme"), ADDRESSES)
 def test_internal_addresses_are_refused_and_silent_servers_fail(check: Check, protocol: str, scheme: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -190,6 +191,7 @@ def test_amqp_check_verifies_login_and_exchange(check: Check, tmp_path: Path) ->
         assert "user:password" in check("amqp", url)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 @pytest.mark.usefixtures("route")
 def test_sftp_check_verifies_host_key_and_files(check: Check, folder: Path, tmp_path: Path) -> None:
@@ -247,6 +249,7 @@ def test_ftps_check_verifies_files_over_tls(check: Check, folder: Path, authorit
         assert "TLS required" in check("file", f"ftp://127.0.0.1:{port}/out", secret="reader:right")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.brokers
 @pytest.mark.usefixtures("route")
 def test_s3_check_verifies_bucket_and_files(check: Check, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -41,7 +41,7 @@ EARLIER_KINDS = {"organisation.compatibility_changed", "revision.defaults_kept"}
 """Only earlier releases wrote these, but the log still shows them."""
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_exactly_the_recorded_event_kinds_have_descriptions() -> None:
     literal_kinds: set[str] = set()
     dynamic_modules: set[str] = set()

@@ -100,6 +100,7 @@ def test_retired_integration_is_not_compared(above: Integration, integration: In
     assert list_cross_findings(above) == []
 
 
+@pytest.mark.long("authoring")
 def test_index_tracks_the_compared_revision_through_the_lifecycle(review: Review, sign: Sign, ann: Person) -> None:
     def get_compared_ids() -> set[int]:
         flagged = set(IndexedContract.objects.filter(is_compared=True).values_list("revision", flat=True))
@@ -172,6 +173,7 @@ def test_topics_and_events_are_compared_by_name_and_type(integration: Integratio
     }
 
 
+@pytest.mark.long("authoring")
 def test_neighborhood_needs_no_more_queries_as_it_grows(
     above: Integration, integration: Integration, ann: Person
 ) -> None:
@@ -213,6 +215,7 @@ def test_circular_calls_are_reported(catalog: sample.Catalog, ann: Person) -> No
     assert codes["chain-retries"].startswith("3 attempts × 3 × 3 = 27 calls reach ring-3 at worst: ring-0 → ring-1")
 
 
+@pytest.mark.long("authoring")
 @given(records())
 def test_index_has_the_same_facts_as_any_record(draft: Revision, record: DesignRecord) -> None:
     """The index contains the same facts as the design record, for all items that have a unique name."""

@@ -81,7 +81,7 @@ def test_a_draft_that_someone_saved_meanwhile_is_not_discarded(approved, ann):
     assert "The draft is discarded." in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
     review = states.submit(start_edit(approved, ann), by=ann)
     sign(review, "author")

@@ -37,7 +37,7 @@ def source(integration, file_host, ann):
     return follow(file_host, ann, credential="s3cret")
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, file_host, ann, sign):
     assert (source.contract, source.outcome) == ("payments-api", "changed")
     review, stricter = states.submit(get_newest_revision(), by=ann), edit_payments("required: false", "required: true")

@@ -182,6 +182,7 @@ def test_submission_needs_a_change_note(draft: Revision, ann: Person) -> None:
     assert [problem.path for problem in refusal.value.problems] == ["change_note"]
 
 
+@pytest.mark.slow
 def test_each_warning_needs_a_justification_that_reviewers_see(draft: Revision, ann: Person) -> None:
     draft = revisions.save(draft, WARNED, by=ann, if_match=draft.etag)
     warnings = [finding for finding in revisions.list_findings(draft) if finding.severity == "warning"]
@@ -209,6 +210,7 @@ def test_a_text_in_review_is_saved_only_after_withdrawing(review: Review, ann: P
         assert "Withdraw the review" in refusal.value.fix
 
 
+@pytest.mark.slow
 def test_each_reviewed_text_has_its_own_version(review: Review, ann: Person) -> None:
     reviews.withdraw(review, by=ann, reason="Not yet")
     draft = Revision.objects.get()
@@ -245,6 +247,7 @@ def read_newest_version() -> list[object]:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("document", [WARNED, sample_data.DOCUMENT], ids=["changed", "unchanged"])
 def test_starting_a_draft_with_a_record_equals_starting_and_saving(approved, ann, document) -> None:
     with transaction.atomic():
@@ -267,6 +270,7 @@ def test_invalid_error_uses_the_fix_of_its_problem() -> None:
     assert Invalid([Problem("a", "is wrong", "Mend it.")]).fix == "Mend it."
 
 
+@pytest.mark.slow
 def test_an_integration_is_deprecated_and_retired(approved: Integration, ann: Person) -> None:
     assert lifecycle.deprecate(approved, by=ann, reason="Moved").state == "deprecated"
     with pytest.raises(Conflict):

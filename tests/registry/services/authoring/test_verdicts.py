@@ -224,6 +224,7 @@ def create_consumer(slug, path, author):
     return integrations.create(name=slug.capitalize(), slug=slug, document=document, by=author)
 
 
+@pytest.mark.long("review")
 def test_change_that_only_another_integration_uses_fails_sync_and_notifies_its_team(
     judge_sync, ann, cora, client, client_for, monkeypatch
 ):
@@ -253,6 +254,7 @@ def test_change_that_only_another_integration_uses_fails_sync_and_notifies_its_t
     assert "uses GET /refunds/{id} GET /refunds/{id}: the operation was removed. Its callers fail. Breaking" in box
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("lists_operations", [False, True])
 def test_only_an_integration_that_lists_an_operation_is_said_to_use_it(
     judge_sync, ann, client, client_for, lists_operations
@@ -276,6 +278,7 @@ def with_states(*names):
     return edit(API, (*SCHEMAS, "Problem", "properties", "title"), {"enum": list(names)})
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("is_open", "verdict", "version"), [(True, "harmless", "1.1"), (False, "breaking", "2.0")])
 def test_review_keeps_the_rule_for_enums_under_which_it_was_submitted(judge_sync, ann, sign, is_open, verdict, version):
     assert judge_sync(with_states("late"), with_states("late", "lost")).name == "breaking"
@@ -301,6 +304,7 @@ def test_open_enums_only_allow_further_values(old, new, verdict):
     assert judge_bodies([old], [new]).open_enums().name == verdict
 
 
+@pytest.mark.long("review")
 def test_administrator_marks_an_extension_as_documentation_from_the_verdict(judge_sync, ann, ada, client):
     changed = edit(edit(API, (*POST, "x-owner"), "Checkout"), (*POST, "x-quota"), 5)
     assert len(judge_sync(API, changed).not_compared) == 2
@@ -331,6 +335,7 @@ def test_keyword_of_the_format_cannot_be_marked_as_documentation():
     assert verdict.accept_documentation(["pattern", ""]).name == "not_compared"
 
 
+@pytest.mark.long("review")
 def test_example_of_a_breaking_change_is_in_the_review_the_api_and_the_command_line(
     judge_sync, ann, client, client_for
 ):
@@ -345,6 +350,7 @@ def test_example_of_a_breaking_change_is_in_the_review_the_api_and_the_command_l
     assert sentence in unescape(strip_tags(client.get(f"{PAGES}/review/", follow=True).text))
 
 
+@pytest.mark.long("review")
 def test_page_says_when_no_other_consumer_uses_what_changed(judge_sync, ann, client):
     verdict = judge_sync(REFUNDS, API)
     draft = Revision.objects.latest("number")
@@ -353,6 +359,7 @@ def test_page_says_when_no_other_consumer_uses_what_changed(judge_sync, ann, cli
     assert "No other recorded consumer uses" in browsing.text(client.get(f"{PAGES}/design/"))
 
 
+@pytest.mark.long("review")
 def test_dispute_is_shown_and_signed_and_keeps_the_major_version(judge_sync, ann, zoe, sign, client):
     judge_sync(REFUNDS, API)
     review = submit(Revision.objects.latest("number"), ann, dispute="No one has called it since May.")
@@ -364,6 +371,7 @@ def test_dispute_is_shown_and_signed_and_keeps_the_major_version(judge_sync, ann
     assert {sign_off.saw["dispute"] for sign_off in review.sign_offs.all()} == {"No one has called it since May."}
 
 
+@pytest.mark.long("review")
 def test_signatures_and_evidence_cover_the_descriptions(judge_sync, tmp_path):
     judge_sync(API, REFUNDS)
     review = Review.objects.get()
@@ -379,6 +387,7 @@ def test_signatures_and_evidence_cover_the_descriptions(judge_sync, tmp_path):
     assert "signed another API description payments-api" in output
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("path", "value", "in_inbox", "on_pages", "version"),
     [
@@ -427,6 +436,7 @@ def test_changed_description_does_not_match_a_rule_for_other_sections(judge_sync
     assert submit(Revision.objects.latest("number"), ann).requirement["rule"] == ""
 
 
+@pytest.mark.long("review")
 def test_signature_is_not_carried_over_a_changed_description(judge_sync, ann, cora, sign):
     judge_sync(API, edit(API, ("info", "version"), "2"))
     review = submit(Revision.objects.latest("number"), ann)

@@ -74,7 +74,7 @@ def test_work_runs_alone_and_learns_of_a_request_that_it_missed():
     assert runs == ["first", "third"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_lock_outlasts_its_lifetime_while_the_work_runs(monkeypatch):
     monkeypatch.setattr(turns, "LOCK_S", 1)
     runs = []

@@ -27,6 +27,7 @@ def roll_back_to_first(environment, by):
     releases.roll_back(Release.objects.filter(environment=environment).earliest("number"), reason="Errors", by=by)
 
 
+@pytest.mark.long("review")
 def test_a_preview_says_what_else_an_outdated_environment_gets(staged, ann):
     Environment.objects.update(release_policy=Environment.ReleasePolicy.AT_ONCE, promoted_from=None)
     heading, *changes = preview_effects(ann)
@@ -68,6 +69,7 @@ def test_a_promotion_after_a_rollback_has_a_caution(staged, production, approved
     assert move.notes[0].headline.endswith("was rolled back in Production: “Errors”")
 
 
+@pytest.mark.long("review")
 def test_a_rollback_offers_what_the_same_environment_served(staged, production, approved, zoe):
     releases.promote(approved, production, by=zoe)
     [move] = moving.list_moves(staged, Action.ROLL_BACK, production)

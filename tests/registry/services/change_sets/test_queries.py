@@ -15,6 +15,7 @@ def count(statements, text):
     return sum(text in statement for statement in statements)
 
 
+@pytest.mark.long("review")
 def test_a_record_is_indexed_once_and_its_signers_are_loaded_with_the_others(approved, ann, zoe, sign):
     for slug in ("refunds", "vouchers"):
         steps.add_approved(slug, ann, sign)

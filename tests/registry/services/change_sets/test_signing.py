@@ -23,11 +23,13 @@ def submit_as_set(draft, by):
     return grouping.group([steps.submit_alone(draft, by)], title="From files", reason="", by=by)
 
 
+@pytest.mark.slow
 def test_a_signature_needs_a_record(preview, zoe):
     with pytest.raises(Conflict, match="No record is selected"):
         signing.sign(preview, [], by=zoe, password="zoe")
 
 
+@pytest.mark.slow
 def test_a_record_with_new_files_is_not_signed_in_a_set(draft, ann, zoe):
     attachments.attach(draft, {"notes.txt": b"Notes"}, by=ann)
     change_set = submit_as_set(draft, ann)
@@ -37,6 +39,7 @@ def test_a_record_with_new_files_is_not_signed_in_a_set(draft, ann, zoe):
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_statement_that_changed_since_the_page_is_not_signed(draft, ann, zoe, monkeypatch):
     change_set = submit_as_set(draft, ann)
     [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), zoe)
@@ -46,6 +49,7 @@ def test_a_statement_that_changed_since_the_page_is_not_signed(draft, ann, zoe, 
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.long("review")
 def test_whoever_proposed_a_set_cannot_approve_it(approved, catalog, ann, zoe, sign):
     Membership.objects.create(team=catalog.teams["payments"], person=zoe)
     change_set = proposing.change_fact("payment-service", **FACT, by=zoe)
@@ -55,6 +59,7 @@ def test_whoever_proposed_a_set_cannot_approve_it(approved, catalog, ann, zoe, s
         sign(Review.objects.open().get(), "approver")
 
 
+@pytest.mark.long("review")
 def test_the_lead_of_both_sides_is_told_that_their_signature_is_the_last(draft, catalog, ada, ann, cora, sign):
     entries.save_system(slug="payment-service", name="Payments", team=catalog.teams["checkout"], by=ada)
     draft.document["parties"][1]["team"] = "checkout"
@@ -64,6 +69,7 @@ def test_the_lead_of_both_sides_is_told_that_their_signature_is_the_last(draft, 
     assert (waiting.capacity, waiting.is_last) == ("consumer and provider team lead", True)
 
 
+@pytest.mark.slow
 def test_the_worker_signs_for_an_external_person(preview, ann, paul, monkeypatch):
     submit(preview, ann)
     paul.is_external = True
@@ -76,6 +82,7 @@ def test_the_worker_signs_for_an_external_person(preview, ann, paul, monkeypatch
     assert Review.objects.open().get().sign_offs.filter(person=paul).exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("max_in_request", [0, 25])
 def test_a_second_press_gets_the_result_of_the_first(draft, ann, zoe, monkeypatch, max_in_request):
     change_set = submit_as_set(draft, ann)
@@ -88,6 +95,7 @@ def test_a_second_press_gets_the_result_of_the_first(draft, ann, zoe, monkeypatc
     assert progress and (progress.success_count, progress.refusals) == (1, [])
 
 
+@pytest.mark.slow
 def test_a_refused_signature_can_be_tried_again(draft, ann, zoe):
     change_set = submit_as_set(draft, ann)
     [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), zoe)

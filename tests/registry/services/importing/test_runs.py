@@ -115,6 +115,7 @@ def test_nothing_is_imported_for_a_deactivated_person(upload, ann):
     assert not Integration.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_worker_has_the_limits_of_an_external_user(upload, ann, zoe):
     zoe.groups.set(ann.groups.all())
     integrations.create(name="Foreign", slug="foreign", by=Person.objects.get(pk=zoe.pk))
@@ -160,6 +161,7 @@ def test_a_running_step_shows_its_progress_and_holds_up_nobody(upload, monkeypat
     assert (Integration.objects.count(), ImportRun.objects.get().refusal_json) == (2, "")
 
 
+@pytest.mark.slow
 def test_later_uploads_do_not_end_a_waiting_import(upload, ann):
     start(upload, "first", total=LARGE)
     for number in range(uploads.MAX_UPLOADS):

@@ -37,6 +37,7 @@ def override(integration, environment, by, **options):
     return overrides.begin(integration, environment, patch=PATCH, reason="The bank is down", by=by, **options)
 
 
+@pytest.mark.long("releases")
 def test_a_release_does_not_serve_the_override_of_another_integration(fleet, neighbour, oncall):
     override(neighbour, fleet.environment, oncall)
     releases.publish(fleet.new, fleet.environment, by=fleet.by)
@@ -49,6 +50,7 @@ def test_a_release_does_not_serve_the_override_of_another_environment(fleet, cat
     assert "override" not in fleet.read_served_settings()
 
 
+@pytest.mark.long("releases")
 def test_each_integration_and_environment_has_its_own_override(fleet, neighbour, catalog, oncall):
     override(fleet.integration, fleet.environment, oncall)
     override(fleet.integration, catalog.environments["staging"], oncall)
@@ -75,6 +77,7 @@ def test_an_outage_of_another_integration_does_not_excuse_a_rollout(fleet, neigh
     assert watch_rollout(rollout) == "rolled_back"
 
 
+@pytest.mark.long("releases")
 def test_a_refusal_in_another_environment_does_not_stop_a_rollout(fleet):
     rollout = fleet.start()
     send_report(environment="staging", refused=Refusal(rollout.release.number, "too low"))
@@ -90,6 +93,7 @@ def test_an_alert_leads_back_to_a_release_of_its_own_integration_and_environment
     assert suspicion and suspicion.before == before
 
 
+@pytest.mark.long("releases")
 def test_an_approval_leaves_the_schedule_of_another_integration(fleet, neighbour, ann, ada, sign):
     sandbox = entries.save_environment(slug="sandbox", name="Sandbox", by=ada)
     scheduled = schedules.schedule(neighbour.in_force, sandbox, due_at=timezone.now() + timedelta(days=1), by=fleet.by)
@@ -103,6 +107,7 @@ def test_a_lower_version_of_another_integration_is_no_roll_back(fleet, neighbour
     assert load_state(neighbour).environments[release.environment_id].rollbacks == ()
 
 
+@pytest.mark.long("releases")
 def test_trouble_elsewhere_does_not_forbid_a_release(fleet, neighbour, oncall):
     safeguarded.report(oncall)
     override(fleet.integration, fleet.environment, oncall)

@@ -83,6 +83,7 @@ def sandbox(fleet, ada):
     return entries.save_environment(slug="sandbox", name="Sandbox", position=1, by=ada)
 
 
+@pytest.mark.slow
 @EVERY_WAY
 def test_only_approvers_release(fleet, staging, ann, release):
     fleet.by = ann
@@ -113,6 +114,7 @@ def test_a_draft_is_not_released(fleet, ann, release):
         release(fleet)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", [publish, roll_out, schedule])
 def test_a_version_cannot_skip_the_previous_environment(fleet, sandbox, ada, release):
     promote_from(sandbox, fleet, ada)
@@ -132,6 +134,7 @@ def test_an_empty_environment_has_no_rollout(fleet, sandbox):
         roll_out(fleet)
 
 
+@pytest.mark.slow
 def test_an_empty_environment_has_nothing_to_override(fleet, sandbox, oncall):
     with refused(Conflict, "no release in Sandbox"):
         overrides.begin(fleet.integration, sandbox, patch=PATCH, reason="Slow", by=oncall)
@@ -164,6 +167,7 @@ def test_what_is_served_is_not_scheduled(fleet):
         schedule(fleet)
 
 
+@pytest.mark.slow
 def test_an_older_version_is_refused_at_once_and_not_when_it_is_due(fleet):
     publish(fleet)
     fleet.new = fleet.old

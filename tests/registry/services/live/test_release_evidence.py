@@ -36,6 +36,7 @@ def check_promotion(period, **options):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seconds_after_release", "processed", "is_queue_read", "state"),
     [(1, 9, True, "passed"), (-1, 9, True, "failed"), (1, 0, True, "failed"), (1, 9, False, "failed")],
@@ -101,6 +102,7 @@ def test_calls_without_a_success_stop_the_promotion(period, counts, words):
     assert failure.name == "observed_errors" and f"80 of 80 calls {words} in Staging" in failure.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("totals_by_minute", "proof"),
     [
@@ -175,6 +177,7 @@ def test_a_repair_may_keep_some_rolled_back_values_if_it_works(period, ann, zoe,
     assert get_states(check_promotion(repair).checks)["rollbacks"] == state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seconds_after_release", "state"), [(1, "failed"), (-1, "not_checked")])
 def test_dead_letters_that_sdks_report_count_without_a_source(period, approved, seconds_after_release, state):
     dead_at = period.started_at + timedelta(seconds=seconds_after_release)

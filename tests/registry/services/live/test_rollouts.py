@@ -32,6 +32,7 @@ from tests.registry.services.live.watching import fleet as fleet
 from tests.registry.services.live.watching import watch_rollout
 
 
+@pytest.mark.long("releases")
 def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> None:
     before = fleet.read_served_settings()
     rollout = fleet.start(percent=50)
@@ -49,6 +50,7 @@ def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> 
     assert (first.kind, first.actor, last.kind, last.actor) == ("rollout.started", fleet.by, "release.published", None)
 
 
+@pytest.mark.long("releases")
 def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
     troubles: list[tuple[str, Any]] = [
         ("30 of 100", lambda: fleet.call(failures=30)),
@@ -80,6 +82,7 @@ def test_earlier_outage_does_not_roll_the_rollout_back(fleet: Fleet, oncall: Per
     assert watch_rollout(rollout) == "running"
 
 
+@pytest.mark.slow
 def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None:
     fleet.start()
     assert "Rollout started: 1.1" in text(
@@ -93,6 +96,7 @@ def test_rollout_is_rolled_back_if_its_instances_stop_reporting(fleet: Fleet) ->
     assert watch_rollout(rollout, is_due=True) == "rolled_back"
 
 
+@pytest.mark.slow
 def test_another_release_replaces_a_rollout(fleet: Fleet, oncall: Person) -> None:
     first = fleet.start()
     with pytest.raises(Conflict, match="is running"):
@@ -144,6 +148,7 @@ def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: F
     assert fleet.read_served_settings()["rollout"]["instances"] == [hash_instance_name("orders-2")]
 
 
+@pytest.mark.long("releases")
 def test_rollout_is_refused_if_the_version_removes_a_system(fleet: Fleet, ann, ada, sign) -> None:
     entries.save_system(slug="shop", name="Shop", team=System.objects.get(slug="order-service").team, by=ada)
     draft = revisions.start_draft(fleet.integration, by=ann)
@@ -165,6 +170,7 @@ def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, 
     assert [value for name, value in properties.items() if name.endswith(".revision")] == ["1.0"]
 
 
+@pytest.mark.long("releases")
 def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann: Person) -> None:
     approver, on_call, architect = (
         make_token_client(
@@ -202,6 +208,7 @@ def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann:
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
+@pytest.mark.long("releases")
 def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> None:
     approver, release = sign_in(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = browsing.form(approver.get(release))
@@ -245,6 +252,7 @@ def test_an_instance_that_is_behind_takes_no_part_in_a_rollout(fleet):
     assert fleet.start().total_instances == 4
 
 
+@pytest.mark.long("releases")
 def test_a_rollout_goes_back_if_only_the_previous_version_still_reports(fleet):
     rollout = fleet.start()
     fleet.call()

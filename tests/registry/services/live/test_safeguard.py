@@ -54,6 +54,7 @@ def get_served_version() -> str:
     return release.revision.version
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, zoe: Person) -> None:
     report(oncall)
@@ -79,12 +80,14 @@ def test_other_alerts_roll_nothing_back(second: Integration, oncall: Person, ale
     assert get_served_version() == "1.1"
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_first_version_is_not_rolled_back(approved: Integration, oncall: Person) -> None:
     report(oncall)
     assert get_served_version() == "1.0"
 
 
+@pytest.mark.long("releases")
 def test_without_agreement_the_page_offers_to_roll_back(
     second: Integration, oncall: Person, zoe: Person, mallory: Person
 ) -> None:
@@ -121,6 +124,7 @@ def test_a_release_during_an_outage_is_not_rolled_back(
     assert get_served_version() == expected
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 @pytest.mark.parametrize(("minutes", "expected"), [(2, "1.1"), (6, "1.0")])
 def test_alert_waiting_period_counts_as_earlier_trouble(
@@ -144,6 +148,7 @@ def test_calls_that_failed_before_any_alert_count_as_trouble(
     assert get_served_version() == expected
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 @pytest.mark.parametrize(
     ("failure_shares", "expected"),
@@ -162,6 +167,7 @@ def test_failures_that_only_telemetry_saw_count_as_trouble(second, oncall, monke
     assert get_served_version() == expected
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_an_alert_that_arrives_after_the_30_minutes_rolls_nothing_back(
     second: Integration, oncall: Person, monkeypatch: pytest.MonkeyPatch
@@ -183,6 +189,7 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     assert re.search(r'"By">\s*the registry\s*<', sign_in(oncall).get("/environments/production/").text)
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
     approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: sample_data.Signs

@@ -136,6 +136,7 @@ def test_a_new_version_does_not_move_the_secret(check, pipeline, stranger):
     assert (run_again(check).outcome, stranger.received) == ("passed", [])
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("content", "reason"), [(b"checks:expired", "(invalid_client)"), (b"x", "must begin"), (b"\x80", "can't be read")]
 )
@@ -157,6 +158,7 @@ def test_refused_credentials_are_not_known_and_told_once(check, pipeline, secret
     assert pipeline.read_gate("synthetic_checks", require_results="true") == "failed"
 
 
+@pytest.mark.long("monitoring")
 def test_an_outage_outlasts_refused_credentials(check, issuer):
     outcomes = []
     for status in (503, 401, 307, 401, 0):
@@ -166,6 +168,7 @@ def test_an_outage_outlasts_refused_credentials(check, issuer):
     assert check.outages.get().ended_at
 
 
+@pytest.mark.long("monitoring")
 def test_an_issuer_that_is_out_of_reach_fails_the_check(check, issuer, settings):
     settings.CHECK_NETWORKS = ()
     assert "CHECK_NETWORKS" in run_again(check).detail
@@ -177,6 +180,7 @@ def test_an_issuer_that_is_out_of_reach_fails_the_check(check, issuer, settings)
     assert check.detail.startswith("The token endpoint can't be reached")
 
 
+@pytest.mark.long("monitoring")
 def test_unusable_choices_are_refused(check, pipeline, issuer):
     assert "is not https" in put(pipeline, token_endpoint="http://auth.example.com").text
     assert "is not a URL" in put(pipeline, token_endpoint="https://[").text

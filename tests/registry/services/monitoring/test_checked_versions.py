@@ -86,6 +86,7 @@ def read_check(pipeline, *fields):
     return [check[field] for field in fields]
 
 
+@pytest.mark.long("monitoring")
 def test_a_check_calls_what_is_served(pipeline, provider, approved, production, catalog, ada, zoe):
     synthetic_checks.start(approved, catalog.environments["staging"], CONTRACT, path="/health", by=ada)
     pipeline.approve(move)
@@ -132,6 +133,7 @@ def test_a_check_pauses_while_its_contract_is_not_served(pipeline, provider, app
     assert provider.await_calls() == {OLD}
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("way", ["console", "API"])
 def test_a_paused_check_can_be_stopped(pipeline, provider, approved, production, ada, zoe, way):
     pipeline.approve(rename)

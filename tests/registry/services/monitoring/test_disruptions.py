@@ -107,6 +107,7 @@ def list_notices(person, field="title"):
     return list(notices.order_by("pk").values_list(field, flat=True))
 
 
+@pytest.mark.long("monitoring")
 def test_the_teams_hear_of_an_outage_and_of_its_end(fleet, cora, paul, mia, ivy, mailoutbox):
     Person.objects.filter(pk=paul.pk).update(wants_mail=False)
     Person.objects.filter(pk=mia.pk).update(news_mail=Person.NewsMail.DAILY)
@@ -181,6 +182,7 @@ def test_recovered_follows_however_long_the_worker_was_stopped(
     assert Event.objects.filter(kind="contract.recovered").count() == 2
 
 
+@pytest.mark.long("monitoring")
 def test_telemetry_is_enough_and_its_loss_is_no_recovery(fleet, cora):
     observe(Calls(failure_share=1), minutes_ago=(2, 1, 0))
     fleet.run(23)
@@ -191,6 +193,7 @@ def test_telemetry_is_enough_and_its_loss_is_no_recovery(fleet, cora):
     assert list_notices(cora) == [BROKEN, RECOVERED]
 
 
+@pytest.mark.long("monitoring")
 def test_each_person_hears_of_their_own_part(fleet, approve, paul, mallory):
     approve("refunds", owner=mallory)
     fleet.run(2, BAD, refunds=GOOD)
@@ -206,6 +209,7 @@ def test_each_person_hears_of_their_own_part(fleet, approve, paul, mallory):
     assert list_notices(paul)[2:] == [BROKEN]
 
 
+@pytest.mark.long("monitoring")
 def test_a_contract_that_stays_broken_hides_no_later_outage(fleet, approve, paul):
     approve("refunds")
     fleet.run(2, BAD)
@@ -252,6 +256,7 @@ def test_retiring_is_no_recovery(fleet, approved, ann, cora):
     assert list_notices(cora) == [BROKEN] and not Disruption.objects.exists()
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("good_minutes", "silent_minutes"), [(16, 0), (0, 61)])
 def test_an_upgrade_tells_no_backlog(fleet, cora, good_minutes, silent_minutes):
     DisruptionWatch.objects.all().delete()
@@ -263,6 +268,7 @@ def test_an_upgrade_tells_no_backlog(fleet, cora, good_minutes, silent_minutes):
     assert list_notices(cora) == [BROKEN]
 
 
+@pytest.mark.long("monitoring")
 def test_a_check_shares_the_outage_and_has_to_pass_again_later(fleet, approved, catalog, cora):
     place = {"integration": approved, "environment": catalog.environments["production"], "contract": "payments-api"}
     check = baker.make(SyntheticCheck, **place, due_at=fleet.now + timedelta(minutes=20), started_by=cora)
@@ -292,6 +298,7 @@ def test_only_a_quiet_queue_tells_of_new_dead_letters(fleet, approved, catalog, 
         assert notice.startswith(f"Orders to payments, {source.place}: 1 dead letter arrived. {waiting} waiting.")
 
 
+@pytest.mark.long("monitoring")
 def test_a_teams_counted_queue_tells_that_team_and_its_chat(fleet, catalog, cora, paul, mia, mailoutbox):
     Person.objects.filter(pk=mia.pk).update(is_external=True)
     chat = {"format": "slack", "sealed_url": "x", "kinds": ["source.letters_arrived"], "created_by": cora}
@@ -317,6 +324,7 @@ def test_a_teams_counted_queue_tells_that_team_and_its_chat(fleet, catalog, cora
     assert {mail.to[0] for mail in mailoutbox if "dead letters arrived" in mail.body} == {cora.email}
 
 
+@pytest.mark.long("monitoring")
 def test_only_webhooks_that_ask_get_the_events(fleet, cora):
     baker.make(Webhook, kinds=["check.failed", "check.recovered", "override.begun"], created_by=cora)
     baker.make(Webhook, kinds=["contract.broken", "contract.recovered"], team="payments", created_by=cora)
@@ -327,6 +335,7 @@ def test_only_webhooks_that_ask_get_the_events(fleet, cora):
     assert (broken["data"]["provider"], broken["data"]["environment"]) == ("payment-service", "production")
 
 
+@pytest.mark.long("monitoring")
 def test_a_run_that_fails_is_made_up_for_once(fleet, cora, monkeypatch):
     with monkeypatch.context() as patch:
         patch.setattr(outbox, "put", lambda *_: 1 / 0)
@@ -336,6 +345,7 @@ def test_a_run_that_fails_is_made_up_for_once(fleet, cora, monkeypatch):
     assert list_notices(cora) == [BROKEN] and Event.objects.filter(kind="contract.broken").count() == 1
 
 
+@pytest.mark.long("monitoring")
 def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, monkeypatch):
     monkeypatch.setattr(outages, "MAX_INTEGRATIONS", 1)
     limit = QueryLimit(20 + 6 * len(announcing.KINDS), lookups=len(announcing.KINDS))
@@ -348,6 +358,7 @@ def test_more_failures_than_a_page_lists_need_no_more_queries(fleet, approve, mo
     assert Disruption.objects.count() == 4
 
 
+@pytest.mark.long("monitoring")
 def test_calls_above_the_signed_level_are_only_better(fleet, cora, ann, sign):
     versions.approve(sample_data.build_document(sla={"error_rate_percent": "0.1"}), ann, sign)
     fleet.run(2, BAD)

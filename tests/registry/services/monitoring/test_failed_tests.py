@@ -44,6 +44,7 @@ def report(*runs, runner="pytest", system=CONSUMER, person=None, revision=None):
     return junit_reports.report(integration, version, files, by=person or System.objects.get(slug=system))
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("runner", ["pytest", "surefire", "jest", "gotestsum"])
 def test_the_gate_follows_what_each_pipeline_last_saw(pipeline, runner):
     chance = random.Random(runner)
@@ -86,6 +87,7 @@ def test_only_a_failure_without_a_name_yields_to_any_pass(pipeline):
     assert pipeline.read_results("detail") == {PAID: "test_card: test_an_order_is_paid_by_card"}
 
 
+@pytest.mark.long("monitoring")
 def test_a_pass_counts_from_its_own_version_on(pipeline, ann):
     hold_production()
     report("card-fails")
@@ -112,6 +114,7 @@ def test_a_failure_of_an_older_design_does_not_stop_its_repair(pipeline, approve
         assert pipeline.read_gate("tests") == state
 
 
+@pytest.mark.long("monitoring")
 def test_a_failure_does_not_return_with_its_title(pipeline):
     report("card-fails")
     pipeline.approve(lambda document: document["testing"].update(scenarios=SCENARIOS[1:]))
@@ -119,6 +122,7 @@ def test_a_failure_does_not_return_with_its_title(pipeline):
     assert pipeline.read_gate("tests") == "not_checked"
 
 
+@pytest.mark.long("monitoring")
 def test_an_owner_dismisses_the_failures_that_they_saw(pipeline, approved, cora, mallory):
     browser, url = sign_in(cora), reverse("dismiss-failed-tests", args=[approved.slug])
 
@@ -153,6 +157,7 @@ def send(pipeline, *cases, suite="pytest"):
     return pipeline.client.post(f"{API}/scenario-results/junit", body, content_type="application/json").json()
 
 
+@pytest.mark.long("monitoring")
 def test_an_explicit_pass_ends_the_reporters_own_failures_from_its_version_on(pipeline):
     hold_production()
     send(pipeline, (f"{PAID} by card", "<failure/>"), (f"{PAID} in cash", "<failure/>"))

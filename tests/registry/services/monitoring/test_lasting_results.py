@@ -70,6 +70,7 @@ def test_a_new_event_outdates_a_pass(pipeline):
     assert pipeline.read_results(version="draft")[PAID] == "not_checked"
 
 
+@pytest.mark.long("monitoring")
 def test_results_of_earlier_releases_carry_over_in_two_queries(pipeline):
     pipeline.report(PAID, "passed")
     pipeline.approve(fix_typo)

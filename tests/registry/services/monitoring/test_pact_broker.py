@@ -75,6 +75,7 @@ def test_a_newer_pact_that_is_not_verified_has_not_passed(approved, catalog, mon
         assert (check.text == f"Not known. Not verified: {TITLE}.") == (state == "not_checked")
 
 
+@pytest.mark.long("monitoring")
 def test_an_old_pass_is_not_known_and_stops_no_release(approved, catalog, monkeypatch):
     stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=True)]}))
     background.read_pact_brokers()

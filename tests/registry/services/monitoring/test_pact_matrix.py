@@ -68,6 +68,7 @@ def read_gates(pipeline):
     return pipeline.read_gate("tests"), pipeline.read_gate("tests", require_results="true")
 
 
+@pytest.mark.long("monitoring")
 def test_each_direction_gets_its_own_result(pipeline, broker):
     outcomes = {None: "not_checked", True: "passed", False: "failed"}
     for own, opposite, days_ago in product(outcomes, outcomes, (0, 1)):
@@ -77,6 +78,7 @@ def test_each_direction_gets_its_own_result(pipeline, broker):
         assert pipeline.read_results() == {TITLE: outcomes[own]}
 
 
+@pytest.mark.long("monitoring")
 def test_failed_unverified_and_unreachable(pipeline, broker):
     broker.publish(PAIR, False)
     assert read_gates(pipeline) == ("failed", "failed")
@@ -92,6 +94,7 @@ def test_failed_unverified_and_unreachable(pipeline, broker):
     assert read_gates(pipeline) == ("not_checked", "failed")
 
 
+@pytest.mark.long("monitoring")
 def test_an_old_verification_keeps_its_date_and_covers_no_new_operation(pipeline, broker):
     verified_at = broker.publish(PAIR, True, days_ago=300)
     background.read_pact_brokers()
@@ -114,6 +117,7 @@ def test_only_a_newer_verification_clears_a_failure_from_ci(pipeline, broker):
     assert read_gates(pipeline) == ("passed", "passed")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("change", "outcome"), [(fix_typo, "failed"), (add_operation, "not_checked")])
 def test_an_older_served_version_shares_the_result_of_the_same_pact(pipeline, broker, change, outcome):
     hold_production()

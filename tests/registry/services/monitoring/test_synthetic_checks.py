@@ -98,7 +98,7 @@ def get_release_check_state(integration: Integration) -> str:
     return next(release_check.state for release_check in checks if release_check.name == "synthetic_checks")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     check: SyntheticCheck, approved: Integration, provider: Provider
 ) -> None:
@@ -153,6 +153,7 @@ def test_a_response_that_differs_from_the_contract_fails(
     assert "secret-value" not in check.detail
 
 
+@pytest.mark.slow
 def test_the_credential_is_read_from_the_integrations_own_folder(
     approved: Integration, catalog: Catalog, ada: Person, provider: Provider, settings: Any, tmp_path: Path
 ) -> None:
@@ -179,6 +180,7 @@ def test_internal_addresses_are_not_called(check: SyntheticCheck, provider: Prov
     assert provider.requests == []
 
 
+@pytest.mark.slow
 def test_a_slow_response_fails(provider: Provider, settings: Any, tmp_path: Path) -> None:
     access = probes.Access(tuple(settings.CHECK_NETWORKS), tmp_path)
     outcome = probes.run(SyntheticRequest("GET", provider.url, "", "", limit_ms=0), access)
@@ -225,7 +227,7 @@ def build_amqp_document() -> dict[str, Any]:
     return document
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("design_document", [build_amqp_document()], ids=["AMQP"])
 def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
     approved: Integration, catalog: Catalog, ada: Person, provider: Provider, settings: Any

@@ -43,6 +43,7 @@ def test_a_signer_is_asked_once_and_only_while_the_review_waits(ann, cora, sign,
     assert mail.count("asks you to sign") + mail.count("has been waiting for your signature") == count
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("is_released", [False, True])
 def test_a_task_that_is_done_is_not_mailed(ann, zoe, sign, is_released):
     versions.require_promotion()
@@ -77,6 +78,7 @@ def test_publishing_an_older_version_tells_the_people_of_a_rollback(approved, ca
     assert set(notices.filter(title__contains="Staging")) == set(notices.filter(title__contains="Production")) != set()
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("is_undone", [False, True])
 def test_the_mail_of_a_rollback_says_if_it_was_undone(catalog, ann, zoe, cora, sign, is_undone):
     second = versions.approve(sample_data.build_document(), ann, sign)

@@ -87,7 +87,7 @@ def make_due(delivery: Delivery) -> None:
     Delivery.objects.filter(pk=delivery.pk).update(next_attempt_at=timezone.now() - timedelta(seconds=1))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_event_is_delivered_as_a_signed_cloud_event(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, sign: Callable[..., None]
 ) -> None:
@@ -150,7 +150,7 @@ def test_failed_delivery_is_retried_and_attempts_are_recorded(
     assert [headers["webhook-id"] for headers, _ in receiver.got] == [delivery.event_id] * 2
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_delivery_is_given_up_and_can_be_resent_manually(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:
@@ -340,6 +340,7 @@ def test_every_event_has_a_chat_message_in_which_names_stay_text():
     assert chat_messages.build_message(redrive, integration).url.endswith("/dead-letters/redrives/7/")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "states"),
     [
@@ -355,6 +356,7 @@ def test_a_permanent_refusal_is_final_and_only_an_outage_pauses_the_webhook(hook
     assert list(Delivery.objects.order_by("id").values_list("state", "attempts")) == states
 
 
+@pytest.mark.slow
 def test_an_unexpected_error_is_a_recorded_attempt(hook, receiver, review):
     Webhook.objects.update(sealed_secret=webhooks._encrypt("not Base64 é"))
     assert background.deliver_webhooks() == 0
@@ -362,6 +364,7 @@ def test_an_unexpected_error_is_a_recorded_attempt(hook, receiver, review):
     assert Delivery.objects.get().next_attempt_at > timezone.now()
 
 
+@pytest.mark.slow
 def test_sending_again_ends_the_pause(hook, receiver, review, ada, django_capture_on_commit_callbacks):
     receiver.status = 503
     with back_off.enforce():
@@ -372,6 +375,7 @@ def test_sending_again_ends_the_pause(hook, receiver, review, ada, django_captur
         assert background.deliver_webhooks() == 1
 
 
+@pytest.mark.slow
 def test_the_metrics_and_the_self_check_count_refused_and_waiting_events(hook, receiver, review, client):
     receiver.status = 400
     background.deliver_webhooks()
@@ -387,6 +391,7 @@ def test_the_metrics_and_the_self_check_count_refused_and_waiting_events(hook, r
     ]
 
 
+@pytest.mark.long("authoring")
 def test_the_page_of_a_webhook_has_its_last_error_until_an_event_arrives(hook, receiver, review, ada, client):
     client.force_login(ada)
     receiver.status = 404
@@ -401,7 +406,7 @@ def test_the_page_of_a_webhook_has_its_last_error_until_an_event_arrives(hook, r
     assert b"Failing" not in client.get(reverse("connections")).content
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_waiting_delivery_goes_out_without_withheld_text(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:

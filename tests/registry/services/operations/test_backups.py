@@ -30,7 +30,7 @@ def empty_database():
         server.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.django_db(transaction=True)
 def test_backup_is_restored_into_another_database(approved, zoe, empty_database, settings, tmp_path, monkeypatch):
     settings.PG_BIN, folder = str(find_postgres_bin()), tmp_path / "backup"

@@ -92,6 +92,7 @@ def test_rule_conditions_match_the_changed_sections(ada: Person) -> None:
     assert [only.applies(**about, sections=sections) for sections in (["testing"], ["testing", "sla"])] == [True, False]
 
 
+@pytest.mark.slow
 def test_light_rule_needs_fewer_signatures_and_is_frozen_per_review(
     draft: Revision, ann: Person, ivy: Person, zoe: Person, ada: Person, cora: Person
 ) -> None:
@@ -107,6 +108,7 @@ def test_light_rule_needs_fewer_signatures_and_is_frozen_per_review(
     assert Integration.objects.get().in_force is not None
 
 
+@pytest.mark.slow
 def test_two_approvers_are_two_people(
     draft: Revision, ann: Person, ivy: Person, zoe: Person, ada: Person, mallory: Person
 ) -> None:
@@ -160,6 +162,7 @@ def test_a_delegate_signs_in_the_holders_name_and_both_are_printed(
     assert Event.objects.get(kind="review.signed").details["on_behalf_of"] == signed.on_behalf_of
 
 
+@pytest.mark.slow
 def test_a_delegation_gives_no_second_role(
     review: Review, catalog: sample_data.Catalog, cora: Person, paul: Person, mia: Person
 ) -> None:
@@ -177,6 +180,7 @@ def test_a_delegation_gives_no_second_role(
     sign_as(review, "provider_lead", paul)
 
 
+@pytest.mark.slow
 def test_delegate_cannot_approve_own_edits(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
     mia.groups.add(sample_data.get_group("approvers"))
     for person in (zoe, mia):
@@ -299,6 +303,7 @@ def start_next_round(review: Review, by: Person, section: str, value: Any) -> Re
     return submit(save_section(draft, section, value, by=by, if_match=draft.etag), by)
 
 
+@pytest.mark.slow
 def test_signature_is_carried_over_if_its_sections_are_unchanged(
     review: Review, ann: Person, cora: Person, paul: Person, sign: Sign
 ) -> None:
@@ -319,6 +324,7 @@ def test_signature_is_carried_over_if_its_sections_are_unchanged(
         )
 
 
+@pytest.mark.slow
 def test_only_the_signer_can_carry_over_a_signature(
     review: Review, ann: Person, cora: Person, catalog: sample_data.Catalog, mallory: Person, sign: Sign
 ) -> None:
@@ -331,6 +337,7 @@ def test_only_the_signer_can_carry_over_a_signature(
         )
 
 
+@pytest.mark.slow
 def test_former_lead_cannot_carry_over_a_signature(review: Review, ann: Person, cora: Person, sign: Sign) -> None:
     sign(review, "consumer_lead")
     second = start_next_round(review, ann, "consistency", {"model": "strong"})
@@ -369,6 +376,7 @@ def test_a_delegate_who_moved_to_another_team_does_not_sign(review, catalog, cor
         sign_as(review, "consumer_lead", mia)
 
 
+@pytest.mark.slow
 def test_a_signature_for_someone_else_is_not_carried_over_as_ones_own(review, ann, cora, mia):
     delegate(cora, mia)
     sign_as(review, "consumer_lead", mia)

@@ -32,6 +32,7 @@ def alone(new_rules, ann, ada):
     organisation.change(review_mode="alone", by=ada)
 
 
+@pytest.mark.slow
 def test_the_author_and_one_approver_approve_a_change_of_wording(approved, new_rules, ann, zoe):
     review = submit(ann, **reword(approved))
     assert (review.requirement["is_wording"], review.requirement["minimums"]) == (True, TWO)
@@ -52,12 +53,14 @@ def test_the_rule_for_wording_adds_no_approver_for_someone_who_works_alone(appro
     assert submit(ann, **reword(approved)).is_alone
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("condition", "minimums"), [({}, TWO), ({"touches": ["overview"]}, ALL_FIVE)])
 def test_wording_comes_before_rules_that_do_not_watch_its_section(approved, new_rules, ann, ada, condition, minimums):
     approvals.save_rule(name="Strict", weight=1, minimums=ALL_FIVE, **condition, by=ada)
     assert submit(ann, **reword(approved)).requirement["minimums"] == minimums
 
 
+@pytest.mark.slow
 def test_a_change_of_wording_cannot_shed_the_rule_of_a_removed_tag(approved, new_rules, ann, ada):
     approvals.save_rule(name="Cards", weight=1, minimums=ALL_FIVE, tags=["cards"], by=ada)
     labels.tag([approved.pk], ["cards"], by=ann)
@@ -81,6 +84,7 @@ def test_a_new_api_description_is_no_wording(approved, new_rules, ann):
     assert review.requirement["minimums"] == ALL_FIVE
 
 
+@pytest.mark.slow
 def test_an_edit_during_the_review_loses_the_rule_for_wording(approved, new_rules, ann):
     review = submit(ann, **reword(approved))
     record = review.record.model_copy(update={"sla": review.record.sla.model_copy(update={"support_hours": "Never"})})

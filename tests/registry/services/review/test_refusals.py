@@ -110,6 +110,7 @@ def test_only_architects_make_a_quick_change(approved, zoe):
         send()
 
 
+@pytest.mark.long("review")
 def test_a_quick_change_does_not_undo_a_later_approval(approved, ann, sign):
     send = open_quick_change(approved, ann)
     sign(submit(ann, sla={"rto": "PT4H"}))

@@ -67,6 +67,7 @@ def test_owner_in_the_catalog_signs_instead_of_the_named_team(draft, ann, paul, 
     assert sign_as(review, "provider_lead", tess).saw["teams"] == ["treasury"]
 
 
+@pytest.mark.slow
 def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess, sign, client):
     second_lead = sample_data.create_person("tom", "Tom Trent")
     Membership.objects.create(team=Team.objects.get(slug="treasury"), person=second_lead, is_lead=True)
@@ -85,6 +86,7 @@ def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess
     assert Integration.objects.get().in_force == review.revision
 
 
+@pytest.mark.slow
 def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, paul, tess):
     review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
     sign_as(review, "provider_lead", tess)
@@ -92,6 +94,7 @@ def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, p
     assert find_waiting(review, paul, tess) == ["paul"]
 
 
+@pytest.mark.slow
 def test_spare_signature_can_come_from_a_team_that_has_signed(approved, ann, ada, paul, tess):
     approvals.save_rule(name="Three", weight=10, minimums={"author": 1, "provider_lead": 3, "approver": 1}, by=ada)
     team = Team.objects.get(slug="treasury")
@@ -110,6 +113,7 @@ def test_lead_of_the_removed_team_and_its_successor_signs_once(approved, ann, pa
     assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
 
 
+@pytest.mark.slow
 def test_removed_team_without_a_lead_is_named_and_does_not_block(approved, ann, paul, tess, client):
     Membership.objects.filter(person=paul).delete()
     give_payments_to_treasury()
@@ -118,6 +122,7 @@ def test_removed_team_without_a_lead_is_named_and_does_not_block(approved, ann, 
     assert "they have no eligible lead: Payments." in client.get(REVIEW_PAGE).text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role_of_team", ["owner", "removed"])
 def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, sign, role_of_team):
     give_payments_to_treasury()
@@ -139,6 +144,7 @@ def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, si
     assert Integration.objects.get().in_force == review.revision
 
 
+@pytest.mark.slow
 def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(draft, ann, sign, catalog, monkeypatch):
     # A critical record needs many more fields, which are not the subject here.
     monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
@@ -167,11 +173,13 @@ def test_added_team_signs_if_a_shared_lead_might_not(approved, catalog, ann, tes
     assert submit(ann, parties=[CONSUMER, PROVIDER, TREASURY]).minimums == ALL_FIVE | {"provider_lead": 2}
 
 
+@pytest.mark.slow
 def test_a_mere_member_does_not_stand_for_an_added_team(approved, ann, paul, tess):
     Membership.objects.create(team=Team.objects.get(slug="treasury"), person=paul)
     assert submit(ann, parties=[CONSUMER, PROVIDER, TREASURY]).minimums == ALL_FIVE | {"provider_lead": 2}
 
 
+@pytest.mark.slow
 def test_removed_team_that_only_the_author_leads_does_not_block(approved, ann, paul, tess):
     paul.memberships.update(person=ann)
     give_payments_to_treasury()

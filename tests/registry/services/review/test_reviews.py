@@ -193,6 +193,7 @@ WAYS_TO_WRITE: dict[str, Callable[[Revision, Person], object]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("write", WAYS_TO_WRITE.values(), ids=WAYS_TO_WRITE)
 def test_contributor_to_any_earlier_round_cannot_approve(
     review: Review, ann: Person, zoe: Person, write: Callable[[Revision, Person], object]
@@ -222,6 +223,7 @@ def test_accepting_a_proposal_counts_as_a_contribution(review: Review, cora: Per
     assert permissions.select_contributions_since_approval(review.integration).filter(person=zoe).exists()
 
 
+@pytest.mark.slow
 def test_contributor_before_the_last_approval_can_approve(
     approved: Integration, sign: Sign, ann: Person, zoe: Person, ada: Person
 ) -> None:
@@ -322,6 +324,7 @@ def test_only_an_architect_withdraws(review: Review, cora: Person, ann: Person) 
     assert reviews.withdraw(review, by=ann, reason="x").state == "withdrawn"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("contract", "version"),
     [({"expected_requests_per_minute": 130}, "1.1"), ({"name": "payments-api-v2"}, "2.0")],
@@ -373,6 +376,7 @@ def test_concurrent_attempts_count_before_they_are_checked() -> None:
     limit.count_attempt()
 
 
+@pytest.mark.slow
 def test_deprecated_integration_stays_deprecated_after_approval(approved: Integration, ann: Person, sign: Sign) -> None:
     lifecycle.deprecate(approved, by=ann)
     sign(_submit_next_review(approved, ann, submit=ann))

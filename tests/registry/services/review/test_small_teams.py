@@ -113,6 +113,7 @@ def test_changing_the_mode_is_an_event_and_needs_an_administrator(ann, ada):
 # --- one team on both sides -------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role", ["consumer_lead", "provider_lead"])
 def test_the_lead_of_a_team_on_both_sides_signs_both_at_once(one_team, ann, cora, sign, role):
     review = submit(ann, parties=one_team)
@@ -124,6 +125,7 @@ def test_the_lead_of_a_team_on_both_sides_signs_both_at_once(one_team, ann, cora
     assert verification.verify(review.content_hash).is_genuine
 
 
+@pytest.mark.slow
 def test_both_signatures_are_carried_over(one_team, ann, cora, ada):
     review = submit(ann, parties=one_team)
     sign_as(review, "consumer_lead", cora)
@@ -214,6 +216,7 @@ def test_only_an_external_system_needs_no_team(draft, ann, ada):
     assert list_errors() == []
 
 
+@pytest.mark.slow
 def test_the_other_side_signs_for_an_external_system_without_a_team(draft, ann, cora, paul, ada, sign):
     entries.save_system(slug="payment-service", name="Stripe", is_external=True, by=ada)
     review = submit(ann, parties=[CONSUMER, TEAMLESS_PROVIDER])

@@ -37,6 +37,7 @@ def open_thread(review: Review, by: Person, path: str = RETRIES, **fields: Any) 
     return threads.open_thread(review.revision, path=path, by=by, **(defaults | fields))
 
 
+@pytest.mark.slow
 def test_the_last_signature_waits_for_open_threads(
     review: Review, cora: Person, zoe: Person, sign: Callable[..., None]
 ) -> None:
@@ -71,6 +72,7 @@ def test_opener_or_approver_resolves_a_thread_and_a_reply_reopens(
     ]
 
 
+@pytest.mark.slow
 def test_accepting_a_proposal_starts_the_next_round(
     review: Review, ann: Person, cora: Person, sign: Callable[..., None]
 ) -> None:
@@ -93,6 +95,7 @@ def test_accepting_a_proposal_starts_the_next_round(
         proposals.accept(thread.comments.get(), by=ann)
 
 
+@pytest.mark.slow
 def test_proposal_that_breaks_a_rule_leaves_a_draft(review: Review, ann: Person, cora: Person) -> None:
     thread = open_thread(review, cora, path="contracts[payments-api].policy.timeouts.total_ms", proposal=10)
     assert proposals.accept(thread.comments.get(), by=ann) is None
@@ -101,6 +104,7 @@ def test_proposal_that_breaks_a_rule_leaves_a_draft(review: Review, ann: Person,
     assert Review.objects.get().state == "withdrawn"
 
 
+@pytest.mark.slow
 def test_a_value_is_taken_into_a_draft_without_a_round(draft: Revision, ann: Person, cora: Person) -> None:
     thread = threads.open_thread(draft, path="sla.rto", text="", proposal="PT4H", by=cora)
     assert proposals.accept(thread.comments.get(), by=ann) is None
@@ -108,6 +112,7 @@ def test_a_value_is_taken_into_a_draft_without_a_round(draft: Revision, ann: Per
     assert not Review.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_proposal_may_clear_a_field_and_may_be_declined(review: Review, ann: Person, cora: Person) -> None:
     thread = open_thread(review, cora, path="overview.project", proposal=None)
     comment = thread.comments.get()
@@ -150,6 +155,7 @@ def test_threads_need_permission_and_an_unapproved_version(
         open_thread(review, mallory)
 
 
+@pytest.mark.slow
 def test_participants_are_notified_of_comments(review: Review, ann: Person, cora: Person) -> None:
     OutboxMessage.objects.all().delete()
     thread = open_thread(review, cora)
@@ -158,6 +164,7 @@ def test_participants_are_notified_of_comments(review: Review, ann: Person, cora
     assert list(recipients) == ["ann@example.com", "cora@example.com"]
 
 
+@pytest.mark.slow
 def test_only_the_author_revises_a_text_in_review(review: Review, cora: Person) -> None:
     with pytest.raises(NotAllowed):
         reviews.revise(review, review.record, by=cora, reason="x")
@@ -168,6 +175,7 @@ def other_draft(review, ann):
     return integrations.create(name="Refunds", slug="refunds", document=sample_data.build_document(), by=ann).current
 
 
+@pytest.mark.long("review")
 def test_an_approval_leaves_the_threads_of_another_integration_open(review, other_draft, zoe, sign):
     threads.open_thread(other_draft, path="", text="Why now?", by=zoe)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
@@ -175,6 +183,7 @@ def test_an_approval_leaves_the_threads_of_another_integration_open(review, othe
     assert (Review.objects.get().state, Thread.objects.get().is_resolved) == ("approved", False)
 
 
+@pytest.mark.long("review")
 def test_an_approval_leaves_the_comments_on_another_integration_pending(review, other_draft, cora, sign):
     comment = pending.add(other_draft, text="Why now?", by=cora)
     sign(review)

@@ -253,6 +253,7 @@ def test_altered_checksum_list_fails_the_check(signed: Review, tmp_path: Path) -
     assert run_bundle_check(folder)[0] == 1
 
 
+@pytest.mark.slow
 def test_bundle_without_a_manifest_verifies_and_lists_its_limits(signed: Review, tmp_path: Path) -> None:
     folder = unpack_bundle(signed, tmp_path)
     for name in ("manifest.json", "manifest.signature.json"):

@@ -94,7 +94,7 @@ def find_fault(value, words, blocks, name):
     return ""
 
 
-@pytest.mark.slow
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", document_shapes.WRITERS)
 @pytest.mark.parametrize("count", [1, pytest.param(19, marks=pytest.mark.long("sweeps"))])
 def test_a_limited_value_is_absent_or_stands_with_its_words(name, count):

@@ -46,7 +46,7 @@ def test_refusal_names_the_kind_of_binary_file(content: bytes, expected: str) ->
     assert get_error_message(content) == expected
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.large_input
 def test_archive_is_never_unpacked() -> None:
     bomb = build_zip(200_000_000)

@@ -259,7 +259,7 @@ def test_rules_warn_about_the_measured_load_after_an_hour(approved, per_minute, 
     assert list_severities() == ["warning"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.usefixtures("stopped_clock")
 def test_charts_budget_and_release_check_follow_the_telemetry(approved, production):
     observe(Calls(failure_share=0.003), minutes_ago=range(14, 3, -1))
@@ -306,7 +306,7 @@ def test_calls_that_a_service_cancels_hide_no_outage(
     assert (checks["observed_errors"].state, words in checks["observed_errors"].text) == (state, True)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_release_has_the_calls_before_and_after(approved, production):
     release = Release.objects.get(environment=production)
     release.released_at = timezone.now() - timedelta(minutes=4.5)
@@ -319,6 +319,7 @@ def test_a_release_has_the_calls_before_and_after(approved, production):
     assert after and after.latency_ranges == {"p50_ms": "at most 100 ms", "p99_ms": "at most 250 ms"}
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_path):
     observe(Calls())
@@ -331,7 +332,7 @@ def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_p
     tools.assert_tools_accept(tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.usefixtures("stopped_clock")
 def test_a_rollout_is_judged_by_the_calls_of_pods_that_count_none_themselves(
     approved, production, catalog, ann, zoe, sign
