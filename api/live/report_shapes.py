@@ -86,7 +86,7 @@ class CounterReport(Shape):
     `failures`, `refused` or `not_found`.
     """
     refused: Total | None = None
-    """Calls whose last answer was 401, 403 or 429."""
+    """Calls whose last answer was 401, 403 or 429, or GraphQL's `FORBIDDEN` or `UNAUTHENTICATED`."""
     not_found: Total | None = None
     """Calls whose last answer was 404."""
     credential_failures: Total | None = None

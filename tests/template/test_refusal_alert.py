@@ -14,7 +14,7 @@ from tests.console.document.blocks import PlainForm, parse
 
 CODE = "refusal-alert-missing"
 LABEL = "Add the alert on refused calls"
-COVERAGE = "It covers 401, 403 and 429 together, or their gRPC codes"
+COVERAGE = "It covers 401, 403 and 429 together, or their codes in gRPC and GraphQL"
 
 
 def list_hints(statuses, protocol="rest", metrics=()):

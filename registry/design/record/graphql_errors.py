@@ -6,12 +6,13 @@ from .contracts import Contract
 from .error_rows import ErrorRow
 
 CALLER_ACTIONS = ("fix_request", "check_resource")
+REFUSAL_CODES = ("FORBIDDEN", "UNAUTHENTICATED")
 FAILED_MARK = "Counts as failed"
 """What the document writes after the action of such a row. In Markdown, it heads a column."""
 _NEVER_FAILED = re.compile(
     "not.?found|bad.?user.?input|validation|persisted_?query_?not_?(?:found|supported)", re.IGNORECASE
 )
-"""The codes that the SDKs know by themselves."""
+"""The mistakes that the SDKs know by themselves."""
 
 
 def list_caller_error_codes(contract: Contract) -> list[str]:
@@ -25,8 +26,14 @@ def list_caller_error_codes(contract: Contract) -> list[str]:
     return codes
 
 
+def counts_as_refused(contract: Contract, row: ErrorRow) -> bool:
+    return contract.is_graphql and row.covers(200) and row.code in REFUSAL_CODES
+
+
 def counts_as_failed(contract: Contract, row: ErrorRow) -> bool:
     """Whether this error counts for the figures and the circuit breaker, if it comes without data."""
+    if counts_as_refused(contract, row):
+        return False
     if row.covers(200):
         return not _NEVER_FAILED.fullmatch(row.code or "") and row.code not in list_caller_error_codes(contract)
     for status in row.list_error_statuses():

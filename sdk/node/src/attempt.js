@@ -7,7 +7,7 @@ const { promises: streams } = require("./builtins.js").stream;
 const { setImmediate } = require("./builtins.js").timers;
 const { watchAgent, watchDispatcher } = require("./connection-queue.js");
 const { TimeoutError, isError, isRedirectError } = require("./errors.js");
-const { hasOnlyErrors, readAhead, shouldRead } = require("./graphql-answers.js");
+const { judgeAnswer, readAhead, shouldRead } = require("./graphql-answers.js");
 const { RedirectChain } = require("./redirects.js");
 const { NO_LIMIT_MS } = require("./settings.js");
 const { unwatchSignal, watchSignal } = require("./signals.js");
@@ -26,7 +26,7 @@ const HEAD_START_MS = 5;
  * @property {Error} [error]
  * @property {boolean} [wasNotHandled] whether the provider surely did nothing, so that any request can be repeated
  * @property {RedirectChain} [redirects]
- * @property {boolean} [hasOnlyErrors] whether a GraphQL answer has errors and no data
+ * @property {import("./graphql-answers.js").GraphqlOutcome} [graphql] what the body of a GraphQL answer says
  * @property {boolean} [isBuffered] whether a body that was to be streamed has been read to its end
  */
 
@@ -172,7 +172,7 @@ async function attempt(send, { url, init }, timer, contract) {
     // An adapter that the program has chosen reads the body itself.
     const bytes = await response.arrayBuffer?.();
     const body = bytes?.byteLength ? bytes : response.axiosResponse?.data;
-    if (readsAnswer) outcome.hasOnlyErrors = hasOnlyErrors(body, contract);
+    if (readsAnswer) outcome.graphql = judgeAnswer(body, contract);
     return outcome;
   } catch (error) {
     init.signal?.throwIfAborted();

@@ -352,7 +352,8 @@ class Call {
     const { signal } = this.#request.init;
     this.#isCounted = true;
     this.#tally.countCall(failed, ms);
-    if (stream) new OpenBody(this.#tally, ending, this.#startedAt).watch(stream, this.#timer, signal);
+    const succeeded = this.#outcome.response ? this.#tally.countAnswer(this.#outcome, failed) : false;
+    if (stream) new OpenBody(this.#tally, ending, succeeded, this.#startedAt).watch(stream, this.#timer, signal);
     else this.#tally.countWholeCall(ending, ms);
   }
 
@@ -363,7 +364,6 @@ class Call {
     this.#count(failed, isStreamed ? this.#outcome.response?.body : undefined);
     const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
     if (!response) throw this.#outcome.error;
-    this.#tally.countStatus(response.status);
     response.verdict = { attempts: this.attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
     if (this.#hasUnansweredAttempt && this.#row?.action === "skip_as_duplicate") {
       response.verdict.isOutcomeUnknown = true;

@@ -1,6 +1,6 @@
 "use strict";
 
-/** Tells from the beginning of an answer with status 200 whether it has errors and no data. */
+/** Tells from the beginning of an answer with status 200 how the call has ended. */
 /** @import { Contract } from "./api.js" */
 const { finished } = require("./builtins.js").stream;
 const { isAnyArrayBuffer } = require("./builtins.js").utilTypes;
@@ -14,6 +14,12 @@ const HAS_DATA_OR_IS_NO_JSON = /^[\s[]*(?:\{\s*"data"\s*:\s*\{\s*"(?!__)\w+"\s*:
 const UNKNOWN_HASH = /persisted_?query_?not_?(?:found|supported)/i;
 // What REST answers with 404 or 422. Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage.
 const CALLERS_FAULT = /^(?:not.?found|bad.?user.?input|validation)$/i;
+// What REST answers with 403 or 401.
+const REFUSALS = ["FORBIDDEN", "UNAUTHENTICATED"];
+/** A batch has the first of these that any of its parts has. */
+const OUTCOMES = /** @type {const} */ (["success", "refusal", "mistake", "failure"]);
+
+/** @typedef {(typeof OUTCOMES)[number]} GraphqlOutcome */
 
 /** @param {Contract} contract @param {Response} response */
 function shouldRead(contract, response) {
@@ -42,41 +48,48 @@ class Answer {
   }
 
   /** @param {Contract} contract */
-  hasOnlyErrors(contract) {
-    return this.needsMore && hasOnlyErrors(Buffer.concat(this.chunks).toString(), contract);
+  judge(contract) {
+    return this.needsMore ? judgeAnswer(Buffer.concat(this.chunks).toString(), contract) : "success";
   }
 }
 
 /**
+ * What can't be read is judged by its status.
  * @param {any} body a whole one: bytes, text, or what an adapter of axios has parsed
- * @param {Contract} contract @returns {boolean}
+ * @param {Contract} contract @returns {GraphqlOutcome}
  */
-function hasOnlyErrors(body, contract) {
+function judgeAnswer(body, contract) {
   if (isAnyArrayBuffer(body)) body = new Uint8Array(body);
-  if (body?.subarray) return new Answer().add(body).hasOnlyErrors(contract);
+  if (body?.subarray) return new Answer().add(body).judge(contract);
   const isText = typeof body === "string";
-  if (isText && (body.length > MAX_ANSWER_BYTES || HAS_DATA_OR_IS_NO_JSON.test(body))) return false;
+  if (isText && (body.length > MAX_ANSWER_BYTES || HAS_DATA_OR_IS_NO_JSON.test(body))) return "success";
   try {
-    const batch = [isText ? JSON.parse(body) : body].flat();
-    return batch.length > 0 && batch.every((answer) => hasFailed(answer, contract));
+    const outcomes = [isText ? JSON.parse(body) : body].flat().map((answer) => judgePart(answer, contract));
+    return OUTCOMES.find((outcome) => outcomes.includes(outcome)) ?? "success";
   } catch {
-    return false;
+    return "success";
   }
 }
 
-/** @param {any} answer @param {Contract} contract */
-function hasFailed({ data, errors }, contract) {
-  if (!Array.isArray(errors) || errors.length === 0 || isCallersFault(errors[0], contract)) return false;
-  if (data == null) return !UNKNOWN_HASH.test(JSON.stringify(errors[0]));
-  if (!isObject(data)) return false;
-  return Object.keys(data).every((name) => name === "__typename" || data[name] === null);
+/** @param {any} answer @param {Contract} contract @returns {GraphqlOutcome} */
+function judgePart({ data, errors }, { callerErrorCodes = [] }) {
+  if (!Array.isArray(errors) || errors.length === 0 || hasData(data)) return "success";
+  const codes = listCodes(errors[0]);
+  if (codes.some((code) => REFUSALS.includes(code))) return "refusal";
+  if (codes.some((code) => callerErrorCodes.includes(code) || CALLERS_FAULT.test(code))) return "mistake";
+  return data == null && UNKNOWN_HASH.test(JSON.stringify(errors[0])) ? "mistake" : "failure";
 }
 
-/** @param {any} error @param {Contract} contract */
-function isCallersFault(error, { callerErrorCodes = [] }) {
+/** @param {any} fields */
+function hasData(fields) {
+  if (!isObject(fields)) return fields != null;
+  return Object.keys(fields).some((name) => name !== "__typename" && fields[name] !== null);
+}
+
+/** @param {any} error */
+function listCodes(error) {
   const candidates = [error, error?.extensions].filter(isObject).flatMap(Object.values);
-  const codes = candidates.filter((code) => typeof code === "string" || Number.isInteger(code)).map(String);
-  return codes.some((code) => callerErrorCodes.includes(code) || CALLERS_FAULT.test(code));
+  return candidates.filter((code) => typeof code === "string" || Number.isInteger(code)).map(String);
 }
 
 /** @param {unknown} json */
@@ -92,7 +105,7 @@ async function readAhead(response, contract) {
   const answer = new Answer();
   if (!response.body?.getReader) {
     if (response.body?.readable) await readAndUnshift(response.body, answer);
-    return { response, hasOnlyErrors: answer.hasOnlyErrors(contract) };
+    return { response, graphql: answer.judge(contract) };
   }
   const reader = response.body.getReader();
   const length = Number(response.headers.get("content-length"));
@@ -103,11 +116,11 @@ async function readAhead(response, contract) {
     else answer.add(value);
   }
   const { chunks } = answer;
-  const hasOnlyErrors = answer.hasOnlyErrors(contract);
+  const graphql = answer.judge(contract);
   if (hasEnded && !response.axiosResponse) {
-    return { response: bufferResponse(response, Buffer.concat(chunks)), hasOnlyErrors, isBuffered: true };
+    return { response: bufferResponse(response, Buffer.concat(chunks)), graphql, isBuffered: true };
   }
-  return { response: replaceBody(response, prependChunks(chunks, reader)), hasOnlyErrors };
+  return { response: replaceBody(response, prependChunks(chunks, reader)), graphql };
 }
 
 /** @param {Uint8Array[]} chunks @param {ReadableStreamDefaultReader} reader */
@@ -139,5 +152,5 @@ function readAndUnshift(stream, answer) {
 }
 
 exports.shouldRead = shouldRead;
-exports.hasOnlyErrors = hasOnlyErrors;
+exports.judgeAnswer = judgeAnswer;
 exports.readAhead = readAhead;

@@ -11,6 +11,7 @@ const { isCancellation, isClientTimeout, isTimeoutSignal } = require("./errors.j
 class OpenBody {
   #tally;
   #ending;
+  #hasSucceeded;
   #startedAt;
   #headersMs;
   /** @type {WeakRef<any> | undefined} */
@@ -21,10 +22,11 @@ class OpenBody {
   #wasIdle = false;
   #isCounted = false;
 
-  /** @param {Tally} tally @param {Ending} ending by the status @param {number} startedAt */
-  constructor(tally, ending, startedAt) {
+  /** @param {Tally} tally @param {Ending} ending by the status @param {boolean} hasSucceeded @param {number} startedAt */
+  constructor(tally, ending, hasSucceeded, startedAt) {
     this.#tally = tally;
     this.#ending = ending;
+    this.#hasSucceeded = hasSucceeded;
     this.#startedAt = startedAt;
     this.#headersMs = performance.now() - startedAt;
   }
@@ -93,7 +95,7 @@ class OpenBody {
 
   /** @param {{ fault: Fault, ms: number }} failure */
   #countFailure({ fault, ms }) {
-    if (this.#ending !== "failed") this.#tally.countBodyFailure(fault !== "broken");
+    if (this.#ending !== "failed") this.#tally.countBodyFailure(fault !== "broken", this.#hasSucceeded);
     if (fault === "own_timeout") this.#tally.countOwnTimeout(ms);
     this.#ending = "failed";
     this.#count(ms);

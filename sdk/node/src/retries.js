@@ -26,8 +26,8 @@ function covers(pattern, status) {
 }
 
 /** Whether the circuit breaker counts a failure. @param {Outcome} outcome @param {ErrorRow | undefined} row */
-function isFailure({ response, status, hasOnlyErrors = false }, row) {
-  return !response || hasOnlyErrors || status >= 500 || row?.action === "fail_fast";
+function isFailure({ response, status, graphql }, row) {
+  return !response || graphql === "failure" || status >= 500 || row?.action === "fail_fast";
 }
 
 /** Whether the request may have reached the provider, whose answer didn't arrive. @param {Outcome} outcome */

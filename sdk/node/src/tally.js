@@ -1,3 +1,4 @@
+/** @import { Outcome } from "./attempt.js" */
 /** @import { OpenBody } from "./open-body.js" */
 
 const LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000];
@@ -15,6 +16,7 @@ class Tally {
   #failures = createBuckets();
   #slowestSuccessMs = 0;
   #rescued = 0;
+  #succeeded = 0;
   #refused = 0;
   #notFound = 0;
   #credentialFailures = 0;
@@ -41,10 +43,16 @@ class Tally {
     this.#sumMs += ms;
   }
 
-  /** Notes the status that the caller got. @param {number} status */
-  countStatus(status) {
-    if (REFUSALS.includes(status)) this.#refused++;
+  /**
+   * Notes the answer that the caller got, and returns whether it is a success.
+   * @param {Outcome} outcome @param {boolean} failed
+   */
+  countAnswer({ status, graphql = "success" }, failed) {
+    const succeeded = !failed && status < 400 && graphql === "success";
+    if (succeeded) this.#succeeded++;
+    if (REFUSALS.includes(status) || graphql === "refusal") this.#refused++;
     if (status === 404) this.#notFound++;
+    return succeeded;
   }
 
   /** Adds the duration of a counted call, with its body. @param {Ending} ending @param {number} ms */
@@ -70,8 +78,12 @@ class Tally {
     this.#credentialFailures++;
   }
 
-  /** Only reports show it, because metrics end at the headers. @param {boolean} isTimeout */
-  countBodyFailure(isTimeout) {
+  /**
+   * Only reports show it, because metrics end at the headers.
+   * @param {boolean} isTimeout @param {boolean} hadSucceeded
+   */
+  countBodyFailure(isTimeout, hadSucceeded) {
+    if (hadSucceeded) this.#succeeded--;
     this.#bodyFailures++;
     if (isTimeout) this.#bodyTimeouts++;
   }
@@ -103,6 +115,7 @@ class Tally {
       timeouts: counters.timeouts + this.#bodyTimeouts,
       attempts,
       failed_attempts: failedAttempts,
+      succeeded: this.#succeeded,
       refused: this.#refused,
       not_found: this.#notFound,
       credential_failures: this.#credentialFailures,

@@ -1,6 +1,7 @@
 """requests, aiohttp and gRPC follow the settings, with the real libraries and the examples of the manual."""
 
 import asyncio
+import contextlib
 import gzip
 import os
 import socket
@@ -16,6 +17,7 @@ from conftest import wait_until
 from integration_registry import BearerToken, CircuitOpen, for_aiohttp, for_grpc, is_outcome_unknown
 from integration_registry.for_requests import LiveSession
 from readme_examples import EXAMPLES
+from sdk_contract.cases.outcomes import GRPC_OUTCOMES, require_counters
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN
 from stock_service import Code, Stock
@@ -316,6 +318,15 @@ def test_an_open_grpc_channel_obeys_a_new_release_within_two_seconds(make_integr
         assert not is_rejected()
         registry.publish(2, circuit_breaker=FORCED_OPEN)
         wait_until(is_rejected, 2)
+
+
+@pytest.mark.parametrize("code", Code, ids=lambda code: code.name)
+def test_each_grpc_code_is_counted_by_its_outcome(make_integration, stock, reserve, code):
+    integration = make_integration(retry={"max_retries": 0})
+    stock.codes = [] if code == Code.OK else [code]
+    with contextlib.suppress(grpc.RpcError):
+        reserve(integration)
+    require_counters(integration.report()["counters"]["payments-api"], [GRPC_OUTCOMES.get(code.name, "neither")])
 
 
 def test_grpc_reports_whole_calls(make_integration, stock, reserve):

@@ -16,7 +16,9 @@ from tests.sdk.graphql.shop import CONTRACT, build_settings
 ROWS = [
     ("200", "CARD_DECLINED", "fix_request", False),
     ("200", "NO_SUCH_ORDER", "check_resource", False),
-    ("200", "FORBIDDEN", "alert_and_stop", True),
+    ("200", "FORBIDDEN", "alert_and_stop", False),
+    ("200", "UNAUTHENTICATED", "fail_fast", False),
+    ("200", "ACCOUNT_LOCKED", "alert_and_stop", True),
     ("200", "OUT_OF_STOCK", "escalate", True),
     ("200", "ALREADY_PAID", "skip_as_duplicate", True),
     ("200", "THROTTLED", "retry_with_backoff", True),

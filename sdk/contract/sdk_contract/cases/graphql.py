@@ -181,7 +181,7 @@ CALLERS_ERRORS: tuple[object, ...] = (
     {"extensions": {"code": "NOT_FOUND"}},
 )
 OTHER_ERRORS: tuple[object, ...] = (
-    {"extensions": {"code": "FORBIDDEN"}},
+    {"extensions": {"code": "THROTTLED"}},
     {"extensions": {"code": "card_declined"}},
     {"message": "CARD_DECLINED can't be stored", "path": ["CARD_DECLINED"]},
     {"extensions": ["CARD_DECLINED"]},

@@ -7,6 +7,7 @@ logic.
 from collections.abc import Callable, Generator
 from concurrent.futures import Future
 from dataclasses import dataclass, replace
+from enum import IntEnum, auto
 from random import Random
 from typing import Literal, Protocol
 
@@ -94,18 +95,30 @@ class Refresh:
     """Get new credentials. The result is whether there are any."""
 
 
+class GraphqlOutcome(IntEnum):
+    """What the body of an answer with status 200 says. A batch has the highest outcome of its parts."""
+
+    FAILURE = auto()
+    MISTAKE = auto()
+    REFUSAL = auto()
+    SUCCESS = auto()
+
+
 @dataclass(frozen=True, slots=True)
 class Answered:
     """The provider responded."""
 
     status: int
     retry_after_s: float | None = None
+    graphql: GraphqlOutcome = GraphqlOutcome.SUCCESS
 
+    @property
+    def is_success(self) -> bool:
+        return self.status < 400 and self.graphql is GraphqlOutcome.SUCCESS
 
-class ErrorsWithoutData(Answered):
-    """A GraphQL provider responded with status 200, but only with errors."""
-
-    __slots__ = ()
+    @property
+    def is_refusal(self) -> bool:
+        return self.status in (401, 403, 429) or self.graphql is GraphqlOutcome.REFUSAL
 
 
 @dataclass(frozen=True, slots=True)
@@ -301,7 +314,7 @@ def counts_as_failure(contract: Contract, result: Answered | Failed) -> bool:
     Failed connections, statuses of 500 and above, and errors with the action `fail_fast` count. Other client errors,
     such as invalid or too many requests, do not.
     """
-    if isinstance(result, (Failed, ErrorsWithoutData)):
+    if isinstance(result, Failed) or result.graphql is GraphqlOutcome.FAILURE:
         return True
     row = row_for(contract, result)
     return result.status >= 500 or (row is not None and row.action == "fail_fast")

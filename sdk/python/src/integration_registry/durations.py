@@ -22,6 +22,7 @@ OWN_TIMEOUT_REPORTED_S = 300
 class _CountedCall:
     started_at: float
     has_failed: bool
+    has_succeeded: bool
     was_retried: bool
     was_open_at_report: bool = False
 
@@ -39,8 +40,8 @@ class Durations:
         self._latest_timeout_s: float | None = None
         self._expired_timeout_s, self._expired_at = 0.0, -math.inf
 
-    def add_call(self, call: CallState, now: float, *, failed: bool) -> None:
-        counted = _CountedCall(min(call.started_at, call.chain_started_at), failed, call.was_retried)
+    def add_call(self, call: CallState, now: float, *, failed: bool, succeeded: bool = False) -> None:
+        counted = _CountedCall(min(call.started_at, call.chain_started_at), failed, succeeded, call.was_retried)
         latency_ms = 1_000 * (now - call.started_at)
         with self._lock:
             self._latency[bisect_left(BUCKETS_MS, latency_ms)] += 1
@@ -68,7 +69,7 @@ class Durations:
             return {"buckets": list(self._latency), "sum_ms": round(self._sum_ms)}
 
     def report_body_problems(self) -> dict[str, int]:
-        """Return what bodies add to the report's `failures` and `timeouts`."""
+        """Return what bodies add to the report's `failures` and `timeouts`, and take from its `succeeded`."""
         with self._lock:
             return dict(self._body_problems)
 
@@ -105,7 +106,7 @@ class Durations:
         with self._lock:
             if body.has_failed and not call.has_failed:
                 call.has_failed = True
-                self._body_problems.update(failures=1, timeouts=int(body.has_timed_out))
+                self._body_problems.update(failures=1, timeouts=int(body.has_timed_out), succeeded=-call.has_succeeded)
                 self._count_own_timeout(body.own_timeout_s)
             self._settle(body)
 

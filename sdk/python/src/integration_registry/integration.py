@@ -132,8 +132,12 @@ class Outlet:
         failed = call.has_failed
         now = time.monotonic()
         outcome = str(call.last_result.status) if isinstance(call.last_result, Answered) else call.last_result.problem
-        self.line.count_call(call.contract, failed=failed, outcome=outcome)
-        durations.add_call(call, now, failed=failed)
+        refused = isinstance(call.last_result, Answered) and call.last_result.is_refusal
+        succeeded = not failed and isinstance(call.last_result, Answered) and call.last_result.is_success
+        self.line.count_call(
+            call.contract, failed=failed, succeeded=succeeded, refused=refused, not_found=outcome == "404"
+        )
+        durations.add_call(call, now, failed=failed, succeeded=succeeded)
         self.stats.note(outcome, failed=failed or outcome == "429", seconds=now - call.started_at)
 
     def count_missing_url(self) -> None:

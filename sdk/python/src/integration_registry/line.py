@@ -35,12 +35,13 @@ class Counters:
     retries: int = 0
     rejected: int = 0
     timeouts: int = 0
+    succeeded: int = 0
     refused: int = 0
     not_found: int = 0
     credential_failures: int = 0
 
 
-REPORT_ONLY_COUNTERS = ("refused", "not_found", "credential_failures")
+REPORT_ONLY_COUNTERS = ("succeeded", "refused", "not_found", "credential_failures")
 
 
 class Line:
@@ -192,13 +193,14 @@ class Line:
         with self._lock:
             self._limiter.share.accept(answer, self._clock())
 
-    def count_call(self, contract: Contract | None = None, *, failed: bool, outcome: str) -> None:
+    def count_call(self, contract: Contract, *, failed: bool, succeeded: bool, refused: bool, not_found: bool) -> None:
         with self._lock:
             counters = self._select_counters(contract)
             counters.calls += 1
             counters.failures += failed
-            counters.refused += outcome in ("401", "403", "429")
-            counters.not_found += outcome == "404"
+            counters.succeeded += succeeded
+            counters.refused += refused
+            counters.not_found += not_found
 
     def count_credential_failure(self, contract: Contract) -> None:
         with self._lock:

@@ -21,7 +21,6 @@ from .calls import (
     Answered,
     Authorize,
     Command,
-    ErrorsWithoutData,
     Failed,
     RequestTraits,
     Result,
@@ -307,8 +306,8 @@ async def sleep_async(wait: Wait) -> None:
 
 
 def read_answer(contract: Contract | None, status: int, headers: Any, graphql_answer: Answer | None) -> Answered:
-    if contract and graphql_answer and graphql_answer.has_only_errors(contract.caller_error_codes):
-        return ErrorsWithoutData(status)
+    if contract and graphql_answer:
+        return Answered(status, graphql=graphql_answer.judge(contract.caller_error_codes))
     if status < 300 or "Retry-After" not in headers:
         return Answered(status)
     return Answered(status, retry_after.seconds(headers["Retry-After"], datetime.now(UTC)))

@@ -1877,7 +1877,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "refusal-alert-missing",
                 "contracts[payments-api].errors[403].action",
                 "403 says “Alert engineering”, but the record has no alert on refused calls.",
-                "Add it, and tick it under Alert routing. It covers 401, 403 and 429 together, or their gRPC codes.",
+                "Add it, and tick it under Alert routing. "
+                "It covers 401, 403 and 429 together, or their codes in gRPC and GraphQL.",
             )
         ],
     ),

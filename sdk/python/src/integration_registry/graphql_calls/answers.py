@@ -1,4 +1,4 @@
-"""Tells from the beginning of an answer with status 200 whether it has errors and no data."""
+"""Tells from the beginning of an answer with status 200 how the call has ended."""
 
 import json
 import re
@@ -8,6 +8,7 @@ from typing import Any
 
 import httpx
 
+from ..calls import GraphqlOutcome
 from ..settings import Contract
 
 MAX_ANSWER_BYTES = 1_048_576
@@ -18,6 +19,8 @@ _HAS_DATA_OR_IS_NO_JSON = re.compile(rb'[\s\[]*(?:\{\s*"data"\s*:\s*\{\s*"(?!__)
 _UNKNOWN_HASH = re.compile("persisted_?query_?not_?(?:found|supported)", re.IGNORECASE)
 # What REST answers with 404 or 422.
 _CALLERS_FAULT = re.compile("not.?found|bad.?user.?input|validation", re.IGNORECASE)
+# What REST answers with 403 or 401.
+_REFUSALS = ("FORBIDDEN", "UNAUTHENTICATED")
 
 
 def should_read(contract: Contract | None, status: int, headers: Any) -> bool:
@@ -48,16 +51,17 @@ class Answer:
             return True
         return not _HAS_DATA_OR_IS_NO_JSON.match(self._decode(self._start, _START_BYTES))
 
-    def has_only_errors(self, caller_error_codes: Collection[str] = ()) -> bool:
+    def judge(self, caller_error_codes: Collection[str]) -> GraphqlOutcome:
+        """What can't be read is judged by its status."""
         if not self.needs_more:
-            return False
+            return GraphqlOutcome.SUCCESS
         body = self._decode(b"".join(self.parts), MAX_ANSWER_BYTES)
         try:
             answer = [] if _HAS_DATA_OR_IS_NO_JSON.match(body) else json.loads(body.decode(errors="replace"))
         except ValueError, RecursionError:
-            return False
+            return GraphqlOutcome.SUCCESS
         batch = answer if isinstance(answer, list) else [answer]
-        return bool(batch) and all(_has_failed(part, caller_error_codes) for part in batch)
+        return max((_judge_part(part, caller_error_codes) for part in batch), default=GraphqlOutcome.SUCCESS)
 
     def _decode(self, body: bytes, max_bytes: int) -> bytes:
         try:
@@ -70,24 +74,31 @@ class Answer:
         return body[:max_bytes]
 
 
-def _has_failed(answer: object, caller_error_codes: Collection[str]) -> bool:
+def _judge_part(answer: object, caller_error_codes: Collection[str]) -> GraphqlOutcome:
     if not isinstance(answer, dict):
-        return False
+        return GraphqlOutcome.SUCCESS
     fields, errors = answer.get("data"), answer.get("errors")
-    if not isinstance(errors, list) or not errors:
-        return False
-    if _is_callers_fault(errors[0], caller_error_codes):
-        return False
+    if not isinstance(errors, list) or not errors or _has_data(fields):
+        return GraphqlOutcome.SUCCESS
+    codes = _list_codes(errors[0])
+    if any(code in _REFUSALS for code in codes):
+        return GraphqlOutcome.REFUSAL
+    is_callers_fault = any(code in caller_error_codes or _CALLERS_FAULT.fullmatch(code) for code in codes)
+    if is_callers_fault or (fields is None and _UNKNOWN_HASH.search(str(errors[0]))):
+        return GraphqlOutcome.MISTAKE
+    return GraphqlOutcome.FAILURE
+
+
+def _has_data(fields: object) -> bool:
     if not isinstance(fields, dict):
-        return fields is None and not _UNKNOWN_HASH.search(str(errors[0]))
-    return all(fields[name] is None for name in fields if name != "__typename")
+        return fields is not None
+    return any(fields[name] is not None for name in fields if name != "__typename")
 
 
-def _is_callers_fault(error: object, caller_error_codes: Collection[str]) -> bool:
+def _list_codes(error: object) -> list[str]:
     """Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage."""
     if not isinstance(error, dict):
-        return False
+        return []
     extensions = error.get("extensions")
     candidates = [*error.values(), *(extensions.values() if isinstance(extensions, dict) else ())]
-    codes = [str(code) for code in candidates if type(code) in (str, int)]
-    return any(code in caller_error_codes or _CALLERS_FAULT.fullmatch(code) for code in codes)
+    return [str(code) for code in candidates if type(code) in (str, int)]

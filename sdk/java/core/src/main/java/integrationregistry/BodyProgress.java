@@ -16,7 +16,8 @@ final class BodyProgress {
   private final boolean isInMetrics;
 
   private boolean isHandedOver;
-  private boolean hasFailedStatus;
+  /** How the call was counted when it was handed over. */
+  private CallCounts.Ending ending;
   private boolean wasRetried;
   private long shownTimeoutNanos;
   private boolean hasBegun;
@@ -37,18 +38,18 @@ final class BodyProgress {
   }
 
   /** Counts the call, because its caller gets this response. */
-  synchronized void handOver(boolean hasFailedStatus, boolean wasRetried, long shownTimeoutNanos) {
-    this.hasFailedStatus = hasFailedStatus;
+  synchronized void handOver(CallCounts.Ending ending, boolean wasRetried, long shownTimeoutNanos) {
+    this.ending = ending;
     this.wasRetried = wasRetried;
     this.shownTimeoutNanos = shownTimeoutNanos;
     isHandedOver = true;
     lastUsedAt = System.nanoTime();
     if (outcome == Outcome.SUCCESS) {
       hasEnded = true;
-      counts.countEndedCall(hasFailedStatus, wasRetried, lastUsedAt - startedAt);
+      counts.countEndedCall(ending, wasRetried, lastUsedAt - startedAt);
       return;
     }
-    counts.countCall(hasFailedStatus);
+    counts.countCall(ending);
     if (!isInMetrics) {
       countLatency(lastUsedAt);
     }
@@ -104,7 +105,7 @@ final class BodyProgress {
     outcome = Outcome.SUCCESS;
     if (isHandedOver) {
       hasEnded = true;
-      countWholeCall(hasFailedStatus, endedAt);
+      countWholeCall(ending.failed(), endedAt);
     }
   }
 
@@ -121,7 +122,7 @@ final class BodyProgress {
     }
     if (wasReviewed || isLast || isDropped) {
       countLatency(lastUsedAt);
-      countWholeCall(hasFailedStatus, lastUsedAt);
+      countWholeCall(ending.failed(), lastUsedAt);
     }
     wasReviewed = true;
     return 0;
@@ -133,13 +134,13 @@ final class BodyProgress {
       return;
     }
     hasEnded = true;
-    if (outcome != Outcome.SUCCESS && !hasFailedStatus) {
-      counts.countFailedBody(outcome != Outcome.BROKEN, isInMetrics);
+    if (outcome != Outcome.SUCCESS && !ending.failed()) {
+      counts.countFailedBody(ending, outcome != Outcome.BROKEN, isInMetrics);
     }
     if (outcome == Outcome.OWN_TIMEOUT) {
       counts.countOwnTimeout(CallProgress.identifyTimeout(shownTimeoutNanos, endedAt - lastUsedAt));
     }
-    countWholeCall(hasFailedStatus || outcome != Outcome.SUCCESS, endedAt);
+    countWholeCall(ending.failed() || outcome != Outcome.SUCCESS, endedAt);
   }
 
   private void countWholeCall(boolean failed, long until) {

@@ -2,6 +2,7 @@ package integrationregistry;
 
 import integrationregistry.Contract.ErrorAction;
 import integrationregistry.internal.GraphqlAnswer;
+import integrationregistry.internal.GraphqlOutcome;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -22,7 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** One HTTP call with all its attempts. It decides what happens next; the client sends and waits. */
@@ -41,8 +42,8 @@ final class Call<T> implements AutoCloseable {
   BooleanSupplier transportRedirectCheck;
   /** Aborts the last attempt in another client's blocking transport. */
   Runnable abortTransport = () -> {};
-  /** Whether the last attempt's answer had GraphQL errors and no data, given the codes of the caller's mistakes. */
-  volatile Predicate<List<String>> graphqlErrorCheck = _ -> false;
+  /** What the body of the last attempt's answer says, given the codes of the caller's mistakes. */
+  volatile Function<List<String>, GraphqlOutcome> graphqlJudge = _ -> GraphqlOutcome.SUCCESS;
 
   private final HttpClient client;
   private final Credentials credentials;
@@ -195,7 +196,7 @@ final class Call<T> implements AutoCloseable {
 
   CompletableFuture<HttpResponse<T>> sendAttempt(Transport<T> transport) {
     transportRedirectCheck = transport::mayBeRedirected;
-    graphqlErrorCheck = transport::hasOnlyErrors;
+    graphqlJudge = transport::judgeGraphql;
     return TransportAttempt.start(transport, startAttempt(), this);
   }
 
@@ -224,7 +225,7 @@ final class Call<T> implements AutoCloseable {
           isSkipped ? BodySubscribers.replacing(null) : new WatchedSubscriber<>(handler, info, attemptBody);
       if (contract.readsGraphql()) {
         var answer = new GraphqlAnswer(info.statusCode(), info.headers());
-        graphqlErrorCheck = answer::hasOnlyErrors;
+        graphqlJudge = answer::judge;
         subscriber = answer.needsMore() ? new ReadAheadSubscriber<>(subscriber, answer) : subscriber;
       }
       return contract.timeouts().limitsBody() ? new BoundedBody<>(subscriber, endsAt, Long.MAX_VALUE) : subscriber;
@@ -235,13 +236,15 @@ final class Call<T> implements AutoCloseable {
     response = newResponse;
     int status = newResponse.statusCode();
     ErrorAction action = contract.errorFor(status).map(Contract.ErrorRow::action).orElse(null);
-    boolean hasOnlyErrors = contract.readsGraphql() && graphqlErrorCheck.test(contract.callerErrorCodes());
-    progress.endAttempt(status >= 500 || hasOnlyErrors || action == ErrorAction.FAIL_FAST, false);
+    GraphqlOutcome graphql =
+        contract.readsGraphql() ? graphqlJudge.apply(contract.callerErrorCodes()) : GraphqlOutcome.SUCCESS;
+    progress.endAttempt(status >= 500 || graphql == GraphqlOutcome.FAILURE || action == ErrorAction.FAIL_FAST, false);
     if (redirects.shouldFollow(status, newResponse.headers())) {
       follow(newResponse);
       return;
     }
     progress.receiveStatus(status);
+    progress.receiveGraphql(graphql);
     progress.receiveAction(status, action);
     boolean isListed = contract.retry().onStatuses().contains(status);
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && bearer != null && !wasRefreshed) {

@@ -9,6 +9,11 @@ final class CallCounts {
   static final int[] LATENCY_BUCKETS_MS = {5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000};
   private static final long OWN_TIMEOUT_KEPT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
+  /** The counters in which a call counts, beside {@code calls}. */
+  record Ending(boolean failed, boolean succeeded, boolean refused, boolean notFound) {
+    static final Ending FAILURE = new Ending(true, false, false, false);
+  }
+
   final OpenBodies openBodies = new OpenBodies();
   /** The caller's own timeout in the latest call, or 0 if it has none or its library hides it. */
   volatile long shownTimeoutNanos;
@@ -24,6 +29,7 @@ final class CallCounts {
   private long retries;
   private long rejected;
   private long timeouts;
+  private long succeeded;
   private long refused;
   private long notFound;
   private long credentialFailures;
@@ -53,11 +59,6 @@ final class CallCounts {
     rejected++;
   }
 
-  synchronized void countStatus(int status) {
-    refused += status == 401 || status == 403 || status == 429 ? 1 : 0;
-    notFound += status == 404 ? 1 : 0;
-  }
-
   synchronized void countCredentialFailure() {
     credentialFailures++;
   }
@@ -73,15 +74,18 @@ final class CallCounts {
   }
 
   /** Counts a call that has no body left to wait for. */
-  synchronized void countEndedCall(boolean failed, boolean wasRetried, long nanos) {
-    countCall(failed);
+  synchronized void countEndedCall(Ending ending, boolean wasRetried, long nanos) {
+    countCall(ending);
     countLatency(nanos);
-    countWholeCall(failed, wasRetried, nanos);
+    countWholeCall(ending.failed(), wasRetried, nanos);
   }
 
-  synchronized void countCall(boolean failed) {
+  synchronized void countCall(Ending ending) {
     calls++;
-    failures += failed ? 1 : 0;
+    failures += ending.failed() ? 1 : 0;
+    succeeded += ending.succeeded() ? 1 : 0;
+    refused += ending.refused() ? 1 : 0;
+    notFound += ending.notFound() ? 1 : 0;
   }
 
   synchronized void countLatency(long nanos) {
@@ -99,8 +103,9 @@ final class CallCounts {
     rescued += wasRetried ? 1 : 0;
   }
 
-  /** Turns a call that was counted as a success into a failure. */
-  synchronized void countFailedBody(boolean timedOut, boolean isInMetrics) {
+  /** Turns a call that was counted as no failure into one. */
+  synchronized void countFailedBody(Ending counted, boolean timedOut, boolean isInMetrics) {
+    succeeded -= counted.succeeded() ? 1 : 0;
     if (isInMetrics) {
       failures++;
       timeouts += timedOut ? 1 : 0;
@@ -144,6 +149,7 @@ final class CallCounts {
     report.put("timeouts", timeouts + reportOnlyTimeouts);
     report.put("attempts", attempts);
     report.put("failed_attempts", failedAttempts);
+    report.put("succeeded", succeeded);
     report.put("refused", refused);
     report.put("not_found", notFound);
     report.put("credential_failures", credentialFailures);

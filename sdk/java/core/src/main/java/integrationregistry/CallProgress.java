@@ -1,6 +1,7 @@
 package integrationregistry;
 
 import integrationregistry.Contract.ErrorAction;
+import integrationregistry.internal.GraphqlOutcome;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +17,7 @@ final class CallProgress {
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
   private static final Set<ErrorAction> LOGGED_ACTIONS =
       Set.of(ErrorAction.FIX_REQUEST, ErrorAction.ALERT_AND_STOP, ErrorAction.CHECK_RESOURCE, ErrorAction.ESCALATE);
+  private static final Set<Integer> REFUSALS = Set.of(401, 403, 429);
   /** A gateway sends these when the provider didn't answer it. */
   private static final Set<Integer> GATEWAY_STATUSES = Set.of(502, 504);
   private static final String UNKNOWN_OUTCOME =
@@ -56,7 +58,9 @@ final class CallProgress {
   private int retries;
   private boolean isDone;
   private boolean hasFailed;
+  /** 0 unless the last attempt was answered. */
   private int lastStatus;
+  private GraphqlOutcome lastGraphql = GraphqlOutcome.SUCCESS;
   private boolean wasRetried;
   private boolean isCancelled;
   private boolean lacksAddress;
@@ -307,6 +311,10 @@ final class CallProgress {
     hasUnansweredAttempt |= GATEWAY_STATUSES.contains(status);
   }
 
+  void receiveGraphql(GraphqlOutcome outcome) {
+    lastGraphql = outcome;
+  }
+
   /** Notes that the request may have reached the provider, whose answer didn't arrive. */
   void markUnanswered() {
     hasUnansweredAttempt = true;
@@ -372,8 +380,7 @@ final class CallProgress {
   /** Counts a call that ends with a response, whose body may still be on its way. */
   void handOver(BodyProgress body) {
     counts.shownTimeoutNanos = shownTimeoutNanos;
-    body.handOver(hasFailed, wasRetried, shownTimeoutNanos);
-    counts.countStatus(lastStatus);
+    body.handOver(describeEnding(), wasRetried, shownTimeoutNanos);
     counts.openBodies.trim();
   }
 
@@ -393,8 +400,7 @@ final class CallProgress {
       excuseAttempt(Gate.Excuse.CANCELLED);
     }
     if (isDone || hasTimedOut || hasFailedSoFar) {
-      counts.countEndedCall(hasFailed, wasRetried, System.nanoTime() - startedAt);
-      counts.countStatus(lastStatus);
+      counts.countEndedCall(describeEnding(), wasRetried, System.nanoTime() - startedAt);
       if (lacksCredentials) {
         counts.countCredentialFailure();
       }
@@ -405,6 +411,13 @@ final class CallProgress {
     if (ownTimeoutNanos > 0 && !wasRescued) {
       counts.countOwnTimeout(ownTimeoutNanos);
     }
+  }
+
+  private CallCounts.Ending describeEnding() {
+    boolean isAnswered = lastStatus > 0;
+    boolean isSuccess = isAnswered && lastStatus < 400 && lastGraphql == GraphqlOutcome.SUCCESS;
+    boolean isRefusal = REFUSALS.contains(lastStatus) || (isAnswered && lastGraphql == GraphqlOutcome.REFUSAL);
+    return new CallCounts.Ending(hasFailed, isSuccess && !hasFailed, isRefusal, lastStatus == 404);
   }
 
   private long computeDelayMs() {

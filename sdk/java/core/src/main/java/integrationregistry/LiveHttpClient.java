@@ -119,7 +119,7 @@ public final class LiveHttpClient extends HttpClient {
       return endpoint;
     } catch (NoSettingsException e) {
       if (mode() != Mode.OFF) {
-        gate.selectCounts().countEndedCall(true, false, 0);
+        gate.selectCounts().countEndedCall(CallCounts.Ending.FAILURE, false, 0);
       }
       throw e;
     }

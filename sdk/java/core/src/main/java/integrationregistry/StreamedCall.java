@@ -144,7 +144,7 @@ public final class StreamedCall<T extends AutoCloseable> {
       return null;
     }
     var answer = new GraphqlAnswer(reply.status(), reply.headers());
-    call.graphqlErrorCheck = answer::hasOnlyErrors;
+    call.graphqlJudge = answer::judge;
     if (!answer.needsMore()) {
       return null;
     }

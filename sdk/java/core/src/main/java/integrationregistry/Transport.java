@@ -1,5 +1,6 @@
 package integrationregistry;
 
+import integrationregistry.internal.GraphqlOutcome;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.util.List;
@@ -22,8 +23,8 @@ public interface Transport<T> {
     return false;
   }
 
-  /** Whether the last attempt's answer had GraphQL errors and no data, and none of the codes of a caller's mistake. */
-  default boolean hasOnlyErrors(List<String> callerErrorCodes) {
-    return false;
+  /** What the body of the last attempt's answer says, given the codes of a caller's mistakes. */
+  default GraphqlOutcome judgeGraphql(List<String> callerErrorCodes) {
+    return GraphqlOutcome.SUCCESS;
   }
 }

@@ -23,8 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Missing credentials and unknown outcomes with gRPC and Feign, which the contract suite doesn't drive. */
+/** Counts, missing credentials and unknown outcomes with gRPC and Feign, which the contract suite doesn't drive. */
 @Timeout(20)
 class OtherClientsTest {
   private static final String SETTINGS = """
@@ -46,6 +47,24 @@ class OtherClientsTest {
     assertEquals(new Ending(Status.Code.ABORTED, isUnknown), ending);
     assertEquals(new Integration.Attempts(2, 1), integration.attempts("api"));
     assertEquals(1, integration.counters("api").retries());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void eachGrpcCodeIsCountedByItsOutcome(Status.Code code) throws Exception {
+    String outcome = switch (code) {
+      case OK -> "succeeded";
+      case NOT_FOUND -> "not_found";
+      case UNAUTHENTICATED, PERMISSION_DENIED, RESOURCE_EXHAUSTED -> "refused";
+      case UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS -> "failures";
+      default -> "neither";
+    };
+    assertEquals(code, callGrpc(createCredentials(true), code, code).code());
+    var report = Field.JSON.readTree(Field.JSON.writeValueAsString(integration.report(true)));
+    assertEquals(1, report.at("/counters/api/calls").asInt());
+    for (String counter : List.of("succeeded", "failures", "refused", "not_found")) {
+      assertEquals(counter.equals(outcome) ? 1 : 0, report.at("/counters/api/" + counter).asInt(-1), counter);
+    }
   }
 
   @Test

@@ -10,12 +10,14 @@ import java.io.PushbackInputStream;
 import java.net.http.HttpHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.InflaterInputStream;
 
-/** Tells from the beginning of an answer with status 200 whether it has errors and no data. */
+/** Tells from the beginning of an answer with status 200 how the call has ended. */
 public final class GraphqlAnswer {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int MAX_ANSWER_BYTES = 1_048_576;
@@ -28,6 +30,8 @@ public final class GraphqlAnswer {
   private static final Pattern UNKNOWN_HASH = Pattern.compile("(?i)persisted_?query_?not_?(?:found|supported)");
   /** What REST answers with 404 or 422. Only whole values count, because "getaddrinfo ENOTFOUND" tells of an outage. */
   private static final Pattern CALLERS_FAULT = Pattern.compile("(?i)not.?found|bad.?user.?input|validation");
+  /** What REST answers with 403 or 401. */
+  private static final List<String> REFUSALS = List.of("FORBIDDEN", "UNAUTHENTICATED");
 
   private final ByteArrayOutputStream received = new ByteArrayOutputStream();
   private volatile boolean needsMore;
@@ -75,51 +79,63 @@ public final class GraphqlAnswer {
     return whole;
   }
 
-  public boolean hasOnlyErrors(List<String> callerErrorCodes) {
+  /** What can't be read is judged by its status. */
+  public GraphqlOutcome judge(List<String> callerErrorCodes) {
     if (!needsMore) {
-      return false;
+      return GraphqlOutcome.SUCCESS;
     }
     try {
       JsonNode body = JSON.readTree(decode(MAX_ANSWER_BYTES));
       Iterable<JsonNode> batch = body.isArray() ? body : List.of(body);
-      for (JsonNode answer : batch) {
-        JsonNode error = answer.path("errors").get(0);
-        if (error == null || isCallersFault(error, callerErrorCodes) || !hasFailed(answer.path("data"), error)) {
-          return false;
-        }
-      }
-      return body.size() > 0;
+      var outcomes = new ArrayList<GraphqlOutcome>();
+      batch.forEach(answer -> outcomes.add(judgePart(answer, callerErrorCodes)));
+      return outcomes.stream().max(Comparator.naturalOrder()).orElse(GraphqlOutcome.SUCCESS);
     } catch (IOException _) {
-      return false;
+      return GraphqlOutcome.SUCCESS;
     }
   }
 
-  private static boolean hasFailed(JsonNode fields, JsonNode error) {
+  private static GraphqlOutcome judgePart(JsonNode answer, List<String> callerErrorCodes) {
+    JsonNode fields = answer.path("data");
+    JsonNode error = answer.path("errors").get(0);
+    if (error == null || hasData(fields)) {
+      return GraphqlOutcome.SUCCESS;
+    }
+    List<String> codes = listCodes(error);
+    if (codes.stream().anyMatch(REFUSALS::contains)) {
+      return GraphqlOutcome.REFUSAL;
+    }
+    boolean isCallersFault = codes.stream().anyMatch(CALLERS_FAULT.asMatchPredicate().or(callerErrorCodes::contains));
+    boolean isUnknownHash = !fields.isObject() && UNKNOWN_HASH.matcher(error.toString()).find();
+    return isCallersFault || isUnknownHash ? GraphqlOutcome.MISTAKE : GraphqlOutcome.FAILURE;
+  }
+
+  private static boolean hasData(JsonNode fields) {
     if (!fields.isObject()) {
-      return (fields.isNull() || fields.isMissingNode()) && !UNKNOWN_HASH.matcher(error.toString()).find();
+      return !fields.isNull() && !fields.isMissingNode();
     }
     for (var names = fields.fieldNames(); names.hasNext(); ) {
       String name = names.next();
       if (!name.equals("__typename") && fields.hasNonNull(name)) {
-        return false;
+        return true;
       }
     }
-    return true;
+    return false;
   }
 
-  private static boolean isCallersFault(JsonNode error, List<String> callerErrorCodes) {
+  private static List<String> listCodes(JsonNode error) {
+    var codes = new ArrayList<String>();
     for (JsonNode part : List.of(error, error.path("extensions"))) {
       if (!part.isObject()) {
         continue;
       }
       for (JsonNode code : part) {
-        boolean isCode = code.isTextual() || code.isIntegralNumber();
-        if (isCode && (callerErrorCodes.contains(code.asText()) || CALLERS_FAULT.matcher(code.asText()).matches())) {
-          return true;
+        if (code.isTextual() || code.isIntegralNumber()) {
+          codes.add(code.asText());
         }
       }
     }
-    return false;
+    return codes;
   }
 
   private String decode(int maxBytes) {

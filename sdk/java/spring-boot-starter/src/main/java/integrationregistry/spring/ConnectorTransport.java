@@ -2,6 +2,7 @@ package integrationregistry.spring;
 
 import integrationregistry.Transport;
 import integrationregistry.internal.GraphqlAnswer;
+import integrationregistry.internal.GraphqlOutcome;
 import integrationregistry.internal.PrivateFields;
 import java.net.http.HttpRequest;
 import java.util.List;
@@ -70,8 +71,8 @@ final class ConnectorTransport<T> implements Transport<T> {
   }
 
   @Override
-  public boolean hasOnlyErrors(List<String> callerErrorCodes) {
-    return graphqlAnswer != null && graphqlAnswer.hasOnlyErrors(callerErrorCodes);
+  public GraphqlOutcome judgeGraphql(List<String> callerErrorCodes) {
+    return graphqlAnswer == null ? GraphqlOutcome.SUCCESS : graphqlAnswer.judge(callerErrorCodes);
   }
 
   /** It watches the body, which a load balancer's filter keeps when it builds a request of its own. */
