@@ -91,9 +91,7 @@ for notice in Notice.objects.filter(kind="upgrade.switches_removed"):
     print(f"notice to {notice.person}:", [release for release in ("0.4.0", "0.6.0") if release in notice.text])
 """
 MIGRATE = f"""
-import gc
 from django.core.management import call_command
-gc.disable()  # Django builds thousands of model classes, and each collection would walk through all of them.
 call_command("upgrade_database", verbosity=0)
 call_command("grant_app_role", "--role", "{template_database.APP_ROLE}")
 """
