@@ -70,7 +70,7 @@ class RecordFiles(Shape):
     change_set: Text = ""
     """A title. With one, the reviews become a change set, which each signer signs with one confirmation."""
     base_urls: Literal["compare", "ignore"] | None = None
-    """With `compare`, another path in a base URL is breaking in this answer, but not in a review. Default: `ignore`."""
+    """Has no effect: a changed base URL is always *not compared*."""
 
 
 class RecordFilesToApply(RecordFiles):
@@ -253,7 +253,6 @@ def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
         description_files,
         body.change_set,
         pins.get_pinned_release(request),
-        compares_base_urls=body.base_urls == "compare",
         same_meaning=body.same_meaning,
         dispute=body.dispute if isinstance(body, RecordFilesToApply) else "",
     )
@@ -298,9 +297,7 @@ def _serialize_step(step: record_plans.Step, request: record_plans.PlanRequest) 
     if step.file:
         record = step.file.record
         if step.current:
-            verdict = verdicts.judge_draft(
-                in_force, step.current, record, step.changed_descriptions, compares_base_urls=request.compares_base_urls
-            )
+            verdict = verdicts.judge_draft(in_force, step.current, record, step.changed_descriptions)
         difference = record_responses.serialize_difference(step.slug, old, record, "file", step.since_newest)
     return PlanStep.from_attributes(
         step,

@@ -305,7 +305,7 @@ class Diff(Endpoint):
             ),
             query_parameter("to", "The newer version. Default: the newest"),
             query_parameter(
-                "base_urls", "With `compare`, another path in a base URL is breaking. Default: ignore", BASE_URL_CHOICES
+                "base_urls", "Has no effect: a changed base URL is always *not compared*.", BASE_URL_CHOICES
             ),
         ),
         operation_id="compare_versions",
@@ -321,7 +321,7 @@ class Diff(Endpoint):
             raise Http404
         old = get_version(owner, params["from"]) if params["from"] else find_version(owner, "in-force")
         new = get_version(owner, params["to"] or owner.current.version)
-        verdict = verdicts.judge(old, new, compares_base_urls=params["base_urls"] == "compare")
+        verdict = verdicts.judge(old, new)
         return serialize_difference(slug, old, new.record, new.number, verdict)
 
 

@@ -44,6 +44,13 @@ def test_a_refusal_gets_the_hint(protocol, status):
     assert (hint.severity, hint.repair.label) == ("hint", LABEL)
 
 
+@pytest.mark.parametrize(("protocol", "hints"), [("graphql", 1), ("rest", 0)])
+def test_a_refusing_code_only_gets_the_hint_in_graphql(protocol, hints):
+    errors = [{"status": "200", "code": "FORBIDDEN", "action": "alert_and_stop"}]
+    findings = check(documents.parse({"contracts": [{"protocol": protocol, "errors": errors}]}))
+    assert [finding.message.split()[0] for finding in findings if finding.code == CODE] == ["FORBIDDEN"] * hints
+
+
 def test_the_alert_is_not_offered_for_what_it_does_not_count():
     assert list_hints(["501"]) == []
     assert list_hints(["403"], "websocket") == []

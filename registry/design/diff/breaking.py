@@ -5,7 +5,6 @@ from dataclasses import replace
 from typing import Any
 
 from ..compatibility import Effect, to_key
-from ..compatibility.access import compare_http_addresses, find_path_prefix
 from ..compatibility.documents import normalize_media_type
 from ..compatibility.effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, merge
 from ..compatibility.messages import SECOND_MESSAGE
@@ -29,11 +28,9 @@ _WIDENINGS = (("integer", "number"), ("integer", "string"), ("number", "string")
 _Owner = Operation | Frame | Event
 
 
-def judge_changes(
-    old: DesignRecord, new: DesignRecord, changes: list[Change], *, compares_base_urls: bool = False
-) -> Iterator[tuple[Change, list[Effect]]]:
+def judge_changes(old: DesignRecord, new: DesignRecord, changes: list[Change]) -> Iterator[tuple[Change, list[Effect]]]:
     """Yield the changes that have effects on other programs, with these effects."""
-    judge = _Judge(old, new, compares_base_urls=compares_base_urls)
+    judge = _Judge(old, new)
     file_effects = judge_files(old, new, changes)
     for change in changes:
         if (change.kind, change.path) in file_effects:
@@ -77,18 +74,16 @@ def find_impact(change: Change) -> Impact:
 
 
 class _Judge:
-    def __init__(self, old: DesignRecord, new: DesignRecord, *, compares_base_urls: bool) -> None:
+    def __init__(self, old: DesignRecord, new: DesignRecord) -> None:
         self.old, self.new = old, new
-        self.compares_base_urls = compares_base_urls
         self.sources = SourceComparer()
         self.parts: dict[tuple[int, str], Any] = {}
         self.comparers: dict[Comparer, Callable[[Change], Iterable[Effect]]] = {
-            "base_url": self._judge_base_url,
+            "base_url": _judge_base_url,
             "column_description": _judge_column_description,
             "description_in_text": self._judge_description_in_text,
             "event_schema": self._judge_event_schema,
             "example": self._judge_example,
-            "first_base_url": self._judge_first_base_url,
             "format": _judge_format,
             "input": self._judge_input,
             "new_column": self._judge_new_column,
@@ -144,16 +139,6 @@ class _Judge:
 
     def _judge_source(self, change: Change) -> Iterable[Effect]:
         return self.sources.compare_source(change.language, change.before, change.after, change.titles[1])
-
-    def _judge_base_url(self, change: Change) -> Iterator[Effect]:
-        if self.compares_base_urls and find_path_prefix(change.before) != find_path_prefix(change.after):
-            yield _build_effect(change, "Clients that use the old address can fail")
-
-    def _judge_first_base_url(self, change: Change) -> Iterator[Effect]:
-        before, after = self._find_row(self.old, change.path), self._find_row(self.new, change.path)
-        if self.compares_base_urls and before and before.operations and not before.base_urls:
-            urls = [row.url or "" for row in after.base_urls]
-            yield from (effect for effect in compare_http_addresses([], urls, ()) if effect.verdict != "harmless")
 
     def _judge_new_event(self, change: Change) -> Iterator[Effect]:
         topic = change.after.get("topic")
@@ -285,6 +270,10 @@ def _judge_scopes(change: Change) -> Iterator[Effect]:
 def _judge_status(change: Change) -> Iterator[Effect]:
     if "error_responses" not in pointers.split(change.path):
         yield _build_effect(change, BREAKS_RESPONSE.reason)
+
+
+def _judge_base_url(change: Change) -> Iterator[Effect]:
+    yield replace(_report_not_compared(change), reason="Clients with their own URL keep calling the old one")
 
 
 def _judge_topic_kind(change: Change) -> Iterator[Effect]:

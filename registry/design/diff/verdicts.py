@@ -99,19 +99,13 @@ class Verdict:
         )
 
 
-def judge_records(
-    old: DesignRecord | None,
-    new: DesignRecord,
-    *,
-    changes: Iterable[Change] | None = None,
-    compares_base_urls: bool = False,
-) -> Verdict:
+def judge_records(old: DesignRecord | None, new: DesignRecord, *, changes: Iterable[Change] | None = None) -> Verdict:
     """Judge all changes between two records, or only these."""
     if old is None:
         return Verdict()
     if changes is None:
         changes = compare(old, new)
-    judged = list(judge_changes(old, new, list(changes), compares_base_urls=compares_base_urls))
+    judged = list(judge_changes(old, new, list(changes)))
     return Verdict(
         merge(effect for _, change_effects in judged for effect in change_effects),
         {(change.kind, change.path): change_effects for change, change_effects in judged},

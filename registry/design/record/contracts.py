@@ -412,9 +412,7 @@ class Contract(Part):
     """Only if it differs from that of the integration."""
     authentication: Authentication = Authentication()
     """How the consumer authenticates."""
-    base_urls: tuple[BaseUrl, ...] = list_field(
-        title="Base URLs", on_change=OnChange(added=Compared("first_base_url"), changed="harmless", removed="harmless")
-    )
+    base_urls: tuple[BaseUrl, ...] = list_field(title="Base URLs", on_change=HARMLESS)
     """The provider's address in each environment."""
     operations: tuple[Operation, ...] = list_field(on_change=once_stated(BREAKS_USERS))
     """The operations, with headers and bodies."""

@@ -9,7 +9,6 @@ Comparer = Literal[
     "description_in_text",
     "event_schema",
     "example",
-    "first_base_url",
     "format",
     "input",
     "new_column",

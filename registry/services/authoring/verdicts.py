@@ -41,13 +41,9 @@ def judge_draft(
     draft: Revision,
     record: DesignRecord | None = None,
     incoming: Sequence[importers.Description] = (),
-    *,
-    compares_base_urls: bool = False,
 ) -> Verdict:
     """Judge a version against `base`, the one in force. `record` and `incoming` stand for what isn't saved yet."""
-    return judge(
-        to_version(base) if base else None, to_version(draft), record, incoming, compares_base_urls=compares_base_urls
-    )
+    return judge(to_version(base) if base else None, to_version(draft), record, incoming)
 
 
 def judge(
@@ -55,8 +51,6 @@ def judge(
     new: Version,
     record: DesignRecord | None = None,
     incoming: Sequence[importers.Description] = (),
-    *,
-    compares_base_urls: bool = False,
 ) -> Verdict:
     """Judge the changes from one version to another."""
     if old is None:
@@ -68,7 +62,7 @@ def judge(
     changes += _compare_incoming(old.revision, incoming)
     has_ended_unapproved = review is not None and review.state not in (Review.State.OPEN, Review.State.APPROVED)
     ended_round = review if has_ended_unapproved else None
-    verdict = _judge(old.record, record or new.record, changes, ended_round, compares_base_urls=compares_base_urls)
+    verdict = _judge(old.record, record or new.record, changes, ended_round)
     verdict.dispute = review.dispute if review and old.revision.pk == new.revision.based_on_id else ""
     if record is not None and new.revision.approved_at:
         # The text will start a draft, which gets today's rules and not those of the last review.
@@ -94,16 +88,10 @@ def apply_own_rules(verdict: Verdict, version: Version | None = None) -> Verdict
     return verdict.accept_documentation(rules.documentation_keywords)
 
 
-def judge_import(
-    draft: Revision,
-    record: DesignRecord,
-    incoming: Iterable[importers.Description],
-    *,
-    compares_base_urls: bool = False,
-) -> Verdict:
+def judge_import(draft: Revision, record: DesignRecord, incoming: Iterable[importers.Description]) -> Verdict:
     """Judge what an import would change in a draft, before it is saved."""
     changes = _compare_incoming(draft, incoming)
-    return apply_own_rules(_judge(draft.record, record, changes, compares_base_urls=compares_base_urls))
+    return apply_own_rules(_judge(draft.record, record, changes))
 
 
 def _compare_incoming(revision: Revision, incoming: Iterable[importers.Description]) -> list[_DescriptionChange]:
@@ -118,12 +106,7 @@ def _compare_incoming(revision: Revision, incoming: Iterable[importers.Descripti
 
 
 def _judge(
-    before: DesignRecord,
-    after: DesignRecord,
-    changes: list[_DescriptionChange],
-    ended_round: Review | None = None,
-    *,
-    compares_base_urls: bool,
+    before: DesignRecord, after: DesignRecord, changes: list[_DescriptionChange], ended_round: Review | None = None
 ) -> Verdict:
     """API descriptions are compared with each other. The records are only compared in what these didn't change."""
     described: dict[str, list[Effect]] = {}
@@ -150,7 +133,7 @@ def _judge(
         elif current and not previous:
             own_effects += _judge_first_description(current, after)
     edits = None if expected is before else _list_edits(before, expected, after)
-    verdict = diff.judge_records(expected, after, changes=edits, compares_base_urls=compares_base_urls)
+    verdict = diff.judge_records(expected, after, changes=edits)
     verdict.effects = merge([*own_effects, *verdict.effects])
     if verdict.effects and (used_keys := _list_graphql_keys(before) & _list_graphql_keys(after)):
         verdict.effects = _put_used_first(verdict.effects, used_keys)

@@ -52,7 +52,6 @@ class PlanRequest:
     """The title of a change set for the reviews."""
     pinned_release: str = ""
     """The fields that this release doesn't have keep their values."""
-    compares_base_urls: bool = False
     """Only changes the verdicts of the plan, never that of a review."""
     same_meaning: bool = False
     dispute: str = ""
@@ -159,9 +158,7 @@ def _compare(step: Step, record: DesignRecord, request: PlanRequest) -> None:
         step.has_descriptions = True
         step.changed_descriptions = planned_descriptions.read_changed(step.revision, record, files)
     if step.current:
-        step.since_newest = verdicts.judge_import(
-            step.current, record, step.changed_descriptions, compares_base_urls=request.compares_base_urls
-        )
+        step.since_newest = verdicts.judge_import(step.current, record, step.changed_descriptions)
 
 
 def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:

@@ -22,7 +22,7 @@ WITHOUT_0_4 = (
     "minute by default, and no longer counts result_unknown in presumed_resolved."
 )
 WITHOUT_0_6 = (
-    "“Defaults of 0.6.0” was on, and is gone. Another path in a base URL is only breaking with --base-urls compare, "
+    "“Defaults of 0.6.0” was on, and is gone. A changed base URL is no longer breaking, but not compared, "
     "and the sides in a sheet are no longer guessed."
 )
 IDLE_ROUTES = (

@@ -1,4 +1,4 @@
-"""The option `base_urls`, and its default."""
+"""A changed base URL is not compared, whatever the option `base_urls` says."""
 
 import json
 
@@ -15,9 +15,9 @@ MOVED = json.dumps(sample_data.build_document()).replace("payments.example.com/v
 
 
 @pytest.mark.slow
-def test_the_option_judges_a_base_url_but_not_in_a_review(approved, ann, client_for):
+def test_the_api_and_the_review_give_one_verdict(approved, ann, client_for):
     client = client_for(ann)
-    expected_verdicts = {None: "harmless", "compare": "breaking", "ignore": "harmless"}
+    expected_verdicts = dict.fromkeys((None, "compare", "ignore"), "not_compared")
 
     def post(command, **options):
         body = json.dumps({"files": {f"{SLUG}.json": MOVED}, **options})
@@ -32,7 +32,7 @@ def test_the_option_judges_a_base_url_but_not_in_a_review(approved, ann, client_
         assert client.get(f"/api/v1/integrations/{SLUG}/diff{query}").json()["verdict"] == verdict
 
     review = Review.objects.open().get()
-    assert verdicts.judge_draft(Integration.objects.get().in_force, review.revision).name == "harmless"
+    assert verdicts.judge_draft(Integration.objects.get().in_force, review.revision).name == "not_compared"
 
 
 @pytest.mark.slow
@@ -42,4 +42,4 @@ def test_the_command_line_can_fail_on_a_base_url(transactional_db, live_server, 
     file.write_text(MOVED)
     command = ["diff", str(file), "--fail-on", "breaking", "--url", live_server.url]
 
-    assert (main(command), main([*command, "--base-urls", "compare"])) == (0, 1)
+    assert (main(command), main([*command, "--base-urls", "compare"])) == (1, 1)

@@ -47,9 +47,9 @@ def test_descriptions_and_their_records_get_one_verdict(old, new, verdict):
 
 
 @pytest.mark.parametrize("old_urls", [[], ["https://a.example"], ["https://a.example/v1"], ["https://b.example/v2"]])
-def test_a_record_may_change_its_base_url_because_services_are_served_it(old_urls):
+def test_a_changed_base_url_is_not_compared_and_a_first_one_is_harmless(old_urls):
     old, new = convert(describe_call(*old_urls)), convert(describe_call("https://a.example/v2"))
-    assert judge_records(old, new).name == "harmless"
+    assert judge_records(old, new).name == ("not_compared" if old_urls else "harmless")
     assert any("base_urls" in change.path for change in compare(old, new))
 
 

@@ -32,9 +32,11 @@ kinds:
       contact: {parties.1.contact: pay@example.com}
       required-path-parameter: {contracts.0.operations.0.parameters.0.required: true}
       same-runs: {contracts.0.definition.schedule: '*/15 * * * *'}
-      other-host: {contracts.0.base_urls.0.url: 'https://pay.example.com/v1'}
+      further-url: {contracts.0.base_urls: [{environment: production, url: 'https://payments.example.com/v1'}, {environment: staging, url: 'https://pay.example.com'}]}
       note: {notes: [{title: Background, section: overview, text: It began in 2020.}]}
       scenario: {testing: {scenarios: [{title: Happy payment, kind: happy, expected: It is paid.}]}}
+    not_compared:
+      other-host: {contracts.0.base_urls.0.url: 'https://pay.example.com/v1'}
     breaking:
       required-query-parameter: {contracts.0.operations.0.parameters.1.required: true}
   csv:

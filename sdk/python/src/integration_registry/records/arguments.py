@@ -59,7 +59,7 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
         command.add_argument(
             "--base-urls",
             choices=("compare", "ignore"),
-            help="compare: another path in a base URL is breaking; default: the registry's",
+            help="has no effect: a changed base URL is always not compared",
         )
     for command in (diff, push, plan, apply, sync):
         command.add_argument("--same-meaning", action="store_true", help="claim that new words mean the same")
@@ -80,7 +80,7 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
             metavar="INTEGRATION",
             help="overwrite or submit this integration's draft, whoever edited it; can be repeated",
         )
-    lint.set_defaults(base_urls=None, same_meaning=False)
+    lint.set_defaults(same_meaning=False)
     lint.add_argument("--format", choices=FORMATS, default="text", help="default: text")
     lint.add_argument("--output", type=Path, metavar="FILE", help="write the report here, and print it as text")
     lint.add_argument("--fail-on", choices=("error", "warning", "never"), default="error", help="default: error")

@@ -195,8 +195,6 @@ def _read_files(args: Namespace) -> dict[str, Any]:
         request["descriptions"] = [_read_description(argument) for argument in args.description]
     if args.same_meaning:
         request["same_meaning"] = True
-    if args.base_urls:
-        request["base_urls"] = args.base_urls
     return request | ({"configuration": configuration_texts, "prune": args.prune} if configuration_texts else {})
 
 
