@@ -1,5 +1,6 @@
 """Converts the body of a report, and builds its answer. Shared by Django and the front."""
 
+import re
 from dataclasses import asdict
 from typing import Any
 
@@ -21,6 +22,7 @@ from registry.delivery.reports import (
     Counters,
     IntegrationReport,
     MessageCounts,
+    OwnUrl,
     Postponements,
     Refusal,
     ShareRequest,
@@ -28,6 +30,8 @@ from registry.delivery.reports import (
 )
 from registry.delivery.unserved_store import MAX_NAMES
 from registry.design.record.characters import is_plain
+
+_ORIGIN = re.compile(r"https?://[\w.\-\[\]:]{1,260}", re.ASCII)
 
 
 def convert_integrations(report: report_shapes.InstanceReport) -> dict[str, IntegrationReport]:
@@ -112,6 +116,7 @@ def _convert_integration(report: report_shapes.IntegrationReport) -> Integration
         refused=Refusal(report.refused.release, report.refused.reason) if report.refused else None,
         breakers={name: Breaker(**vars(breaker)) for name, breaker in report.breakers.items()},
         counters={name: _convert_counters(counters) for name, counters in report.counters.items()},
+        own_urls={name: _convert_own_url(own_url) for name, own_url in report.own_urls.items()},
         shares={name: ShareRequest(**vars(share)) for name, share in report.shares.items()},
         messages={
             names: MessageCounts(reader.processed, reader.duplicates, reader.retried, reader.dead)
@@ -123,6 +128,12 @@ def _convert_integration(report: report_shapes.IntegrationReport) -> Integration
             if reader.postponed or reader.stuck_seconds
         },
     )
+
+
+def _convert_own_url(report: report_shapes.OwnUrlReport) -> OwnUrl:
+    """A login, a path or a query can hold a key."""
+    is_origin = report.origin is not None and _ORIGIN.fullmatch(report.origin)
+    return OwnUrl(report.origin if is_origin else None, report.differs)
 
 
 def _index_readers(reports: list[report_shapes.MessageReport]) -> dict[tuple[str, str], report_shapes.MessageReport]:

@@ -141,6 +141,15 @@ class MessageReport(Shape):
     """Why: `database`, `handler` (no tries are signed), `dead_letter` (no queue takes it) or `error`."""
 
 
+class OwnUrlReport(Shape):
+    """A contract whose calls don't take their URL from the settings."""
+
+    origin: str | None = Field(default=None, examples=["https://payments.example.com"])
+    """The scheme, host and port that they go to. Null if that isn't known. Text with more than that isn't stored."""
+    differs: bool
+    """True if the settings have an `endpoint`, and no call has gone there."""
+
+
 class IntegrationReport(Shape):
     """An instance's status for one integration."""
 
@@ -156,6 +165,8 @@ class IntegrationReport(Shape):
     """The circuit breakers by contract."""
     counters: dict[str, CounterReport] = Field(default={}, max_length=50)
     """The totals by contract."""
+    own_urls: dict[str, OwnUrlReport] = Field(default={}, max_length=50)
+    """The URLs that don't follow the settings, by contract."""
     shares: dict[str, ShareReport] = Field(default={}, max_length=50)
     """The requests for shares by contract."""
     messages: list[MessageReport] = Field(default=[], max_length=MAX_MESSAGE_COUNTS)

@@ -24,7 +24,7 @@ from registry.design.record import SECTIONS
 from registry.document.pictures import policy_picture
 from registry.models import Alert, Environment, Integration, Override, Person, Release
 from registry.models.monitoring import days, minutes
-from registry.services.live import board, safeguard
+from registry.services.live import board, own_urls, safeguard
 from registry.services.live.board import EnvironmentStatus
 from registry.services.live.plans.loading import load_state, make_plans
 from registry.services.live.plans.notes import Note, describe_later_ending, describe_remnant
@@ -103,7 +103,7 @@ def _describe_pending(status: EnvironmentStatus) -> str:
     return " · ".join(notes)
 
 
-def _describe_uptake(status: EnvironmentStatus, release: Release) -> Headline:
+def _describe_uptake(status: EnvironmentStatus, release: Release, *, has_differing_urls: bool) -> Headline:
     """Silent instances aren't counted, because each deployment leaves some behind."""
     version, counts = release.revision.version, status.uptake.counts
     reporting, current = status.uptake.total - counts.get("silent", 0), counts.get("on", 0)
@@ -114,6 +114,8 @@ def _describe_uptake(status: EnvironmentStatus, release: Release) -> Headline:
         text += f" or {status.rollout.revision.version}"
     if status.override:
         text += " with the override"
+    if has_differing_urls:
+        return Headline("attention", f"{text}, but not every call goes to the signed URL")
     return Headline("met" if current == reporting else "attention", text)
 
 
@@ -214,9 +216,14 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
         contracts.append((name, breakers.get(name, []), sums, action_result))
     lines = board.list_instance_statuses(integration, environment, selected.release, limit=widen(MAX_INSTANCES) + 1)
     unserved = days.list_unserved_contracts(integration, environment, after=hour_ago) if lines else set()
+    differing_urls = own_urls.list_differing(integration, environment.slug) if lines else []
+    headline = selected.release and _describe_uptake(
+        selected, selected.release, has_differing_urls=bool(differing_urls)
+    )
     return {
         "unknown_contracts": sorted(unserved - {*served_contracts, *breakers, *minutes_by_contract}),
-        "headline": _describe_uptake(selected, selected.release) if selected.release else None,
+        "headline": headline,
+        "differing_urls": differing_urls,
         "versions": _load_versions(selected.release, lines) if selected.release else {},
         "lines": shorten(lines, MAX_INSTANCES, "instances"),
         "caller_timeouts": caller_timeouts,

@@ -16,6 +16,7 @@ from registry.document.pictures import message_picture, policy_picture
 from registry.document.reading.assembling import draw_document
 from registry.models import Review, Version, Visit
 from registry.services.authoring import taking_up
+from registry.services.live import own_urls
 
 
 def build_context(
@@ -57,6 +58,9 @@ def build_context(
         "findings": shown_findings.group_findings(view, review, compared_round or approval),
         "description_changes": list_description_changes(base, version, verdict),
         "lost_values": taking_up.group_losses(taking_up.list_review_losses(review)) if review.is_open else [],
+        "left_behind": own_urls.list_left_behind(review.integration, base.record, review.record)
+        if base and review.is_open
+        else [],
         "round_url": round_url,
         "newer_round": own_rounds[0] if own_rounds[0] != review else None,
         "returned_rounds": _list_returned_rounds(earlier_rounds, view.user.pk),

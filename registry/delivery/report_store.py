@@ -87,7 +87,7 @@ _SAVE_REPORTS = """
         SELECT * FROM json_to_recordset(%(rows)s::json) AS sent (instance bigint, started_at timestamptz,
             integration bigint, environment bigint, release bigint, content_hash text, applied_at timestamptz,
             refused_number bigint, refused_reason text, breakers jsonb, counters jsonb, shares jsonb, last_calls jsonb,
-            messages jsonb, postponements jsonb)
+            messages jsonb, postponements jsonb, own_urls jsonb)
     ), totals AS (
         INSERT INTO registry_processtotal (instance_id, started_at, integration_id, reported_at, release_number,
             counters, shares, last_calls, messages, postponements)
@@ -99,14 +99,14 @@ _SAVE_REPORTS = """
             last_calls = EXCLUDED.last_calls, messages = EXCLUDED.messages, postponements = EXCLUDED.postponements
     )
     INSERT INTO registry_instancereport (instance_id, integration_id, environment_id, reported_at, release_number,
-        content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares)
+        content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares, own_urls)
     SELECT instance, integration, environment, %(now)s, release,
-        content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares FROM report
+        content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares, own_urls FROM report
     ON CONFLICT (instance_id, integration_id) DO UPDATE SET
         reported_at = EXCLUDED.reported_at, release_number = EXCLUDED.release_number,
         content_hash = EXCLUDED.content_hash, applied_at = EXCLUDED.applied_at,
         refused_number = EXCLUDED.refused_number, refused_reason = EXCLUDED.refused_reason,
-        counters = EXCLUDED.counters, shares = EXCLUDED.shares,
+        counters = EXCLUDED.counters, shares = EXCLUDED.shares, own_urls = EXCLUDED.own_urls,
         breakers = CASE WHEN EXCLUDED.breakers @? '$.*.state ? (@ == "open" || @ == "half_open")' THEN (
             SELECT jsonb_object_agg(key, CASE
                 WHEN value ->> 'state' IN ('open', 'half_open') AND before ->> 'state' IN ('open', 'half_open')
@@ -347,6 +347,7 @@ def _build_row(reported: IntegrationReport, place: ReportTarget) -> dict[str, An
         "refused_number": refused.release if refused else None,
         "refused_reason": shorten_reason(refused.reason) if refused else "",
         "breakers": {name: _describe_breaker(breaker) for name, breaker in reported.breakers.items()},
+        "own_urls": {name: asdict(own_url) for name, own_url in reported.own_urls.items()},
     }
 
 

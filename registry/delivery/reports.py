@@ -110,6 +110,14 @@ class ShareRequest:
     quota_time_zone: str | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class OwnUrl:
+    """Where the calls of a contract go that don't take their URL from the settings."""
+
+    origin: str | None
+    differs: bool
+
+
 class MessageCounts(NamedTuple):
     processed: int = 0
     duplicates: int = 0
@@ -139,10 +147,11 @@ class IntegrationReport:
     messages: Mapping[tuple[str, str], MessageCounts] = field(default_factory=dict)
     """Totals since the start of the instance, by topic and consumer group."""
     postponements: Mapping[tuple[str, str], Postponements] = field(default_factory=dict)
+    own_urls: Mapping[str, OwnUrl] = field(default_factory=dict)
 
     @property
     def contract_names(self) -> set[str]:
-        return {*self.breakers, *self.counters, *self.shares}
+        return {*self.breakers, *self.counters, *self.shares, *self.own_urls}
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,7 +14,7 @@ from integration_registry import Registry
 
 from registry.demo import services, switchboard
 from server.demo import file_jobs, loyalty, provider
-from server.demo.caller import Caller
+from server.demo.caller import Caller, StandInTransport
 from server.demo.page import SharedBehavior
 from server.demo.plain_callers import keep_calling
 from server.demo.prometheus import DemoPrometheus
@@ -89,7 +89,8 @@ def create_callers(
         name = f"demo-{deployment.system}-{number}"
         registry = Registry(registry_url, token, instance=name)
         for traffic in deployment.traffic:
-            yield Caller(registry.integration(traffic.integration), traffic.contract, provider_url), traffic
+            integration = registry.integration(traffic.integration)
+            yield Caller(integration, traffic.contract, transport=StandInTransport(provider_url)), traffic
         if deployment.fetches_files_of:
             registry.integration(deployment.fetches_files_of)
         registry.report_soon()

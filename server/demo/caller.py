@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import httpx
 from integration_registry import CircuitOpen, Integration, LimitReached
+from integration_registry.wire import DeadlineTransport
 
 from registry.demo.services import Traffic, compute_rate
 
@@ -17,20 +18,37 @@ class Outcome(NamedTuple):
     """The outcome as it is printed, in the same words as the Java and Node.js consumers use."""
 
 
+class StandInTransport(DeadlineTransport):
+    """The made-up company's hosts don't exist, so this sends every call to the demo's provider, as a proxy would."""
+
+    def __init__(self, provider_url: str) -> None:
+        super().__init__()
+        self._provider_url = httpx.URL(provider_url)
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        request.url = self._provider_url.join(request.url.path.rpartition("/")[2])
+        return super().handle_request(request)
+
+
 class Caller:
-    def __init__(self, integration: Integration, contract: str, provider_url: str | None) -> None:
+    def __init__(self, integration: Integration, contract: str, **client_options: Any) -> None:
         self.integration, self.contract = integration, contract
-        self.client = integration.http(contract, base_url=provider_url)
+        self.client = integration.http(contract, **client_options)
         self.last_outcome = "None yet"
 
     def keep_calling(self, traffic: Traffic) -> None:
-        self.call("GET", traffic.integration)
+        self.call_stand_in(traffic)
         self.integration.registry.report_soon()  # `make run` waits for it
         while True:
             interval_s = 60 / compute_rate(traffic, datetime.now(UTC))
             due_at = time.monotonic() + interval_s * random.uniform(0.7, 1.3)  # noqa: S311 - not all in step
-            self.last_outcome = self.call("GET", traffic.integration).on_panel
+            self.last_outcome = self.call_stand_in(traffic).on_panel
             time.sleep(max(due_at - time.monotonic(), 0))
+
+    def call_stand_in(self, traffic: Traffic) -> Outcome:
+        """A contract that isn't HTTP has no endpoint, and is played over HTTP all the same."""
+        has_endpoint = self.integration.outlet(self.contract).endpoint()
+        return self.call("GET", traffic.integration if has_endpoint else f"http://localhost/{traffic.integration}")
 
     def call(self, method: str, path: str, body: object = None) -> Outcome:
         try:

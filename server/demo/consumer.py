@@ -22,7 +22,7 @@ class Consumer(Caller):
     """Makes calls, counts the results, and reports what changed since the previous round."""
 
     def __init__(self, integration: Integration, contract: str, base_url: str | None) -> None:
-        super().__init__(integration, contract, base_url)
+        super().__init__(integration, contract, base_url=base_url)
         self.outcomes: Counter[str] = Counter()
         self.seen: dict[str, Any] = {}
         self.breaker = "closed"

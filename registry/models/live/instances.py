@@ -83,6 +83,8 @@ class InstanceReport(models.Model):
     """The totals since the start of the instance, by contract."""
     shares = models.JSONField(default=dict, db_default={})
     """The use of shared limits by contract: the fields of `ShareRequest`."""
+    own_urls = models.JSONField(default=dict, db_default={})
+    """The URLs that don't follow the settings, by contract: the fields of `OwnUrl`."""
     observed_at = models.DateTimeField(null=True)
     """For an instance that counts no calls: when telemetry last had calls with its name."""
 

@@ -102,6 +102,13 @@ class InstanceStatus:
         return [(name, breaker["caller_timeout_ms"]) for name, breaker in breakers if "caller_timeout_ms" in breaker]
 
     @property
+    def differing_urls(self) -> list[tuple[str, str | None]]:
+        """The contracts whose signed URL it doesn't call, each with the origin that it calls instead."""
+        if self.state == "silent":
+            return []
+        return [(name, own_url["origin"]) for name, own_url in self.report.own_urls.items() if own_url["differs"]]
+
+    @property
     def shares(self) -> list[tuple[str, float, float | None]]:
         """The instance's share of each contract's limits: as a percentage, and in calls a minute if there is a rate."""
         shares = []

@@ -109,6 +109,8 @@ function createCaller(integration, gate, options) {
   return async (contract, request, send, startedAt) => {
     const { tracing } = integration.settingsFor(gate.name);
     addTracingHeaders(request.init.headers, tracing);
+    if (options.baseUrl) gate.ownUrl.hasOwnBase = true;
+    if (!lacksUrl(request)) gate.ownUrl.noteCall(request, contract.endpoint);
     const call = new Call(contract, gate, request, startedAt);
     if (contract.retry.maxRetries || hasTimeouts(contract)) warnOfRetries(request);
     const endTrace = tracing.traceparent ? keepSingleTrace(request.init.headers.traceparent) : undefined;

@@ -5,6 +5,7 @@
 /** @import { Shortage } from "./share.js" */
 const { CircuitBreaker } = require("./breaker.js");
 const { CircuitOpenError, LimitReachedError } = require("./errors.js");
+const { OwnUrl } = require("./own-url.js");
 const { Share } = require("./share.js");
 const { ShortAttempts } = require("./short-attempts.js");
 const { Tally } = require("./tally.js");
@@ -27,6 +28,7 @@ class Gate {
   #shortAttempts;
   trials = new Trials();
   share = new Share();
+  ownUrl = new OwnUrl();
   queue = new WaitQueue(this);
   /** The limit that last made a call wait. */
   awaitedLimit = "";

@@ -209,6 +209,9 @@ class Integration {
     const countedGates = [...gates, ...this.#listLostGates()].slice(0, MAX_REPORTED_CONTRACTS);
     const sharingGates = gates.filter((gate) => gate.hasSharedLimits);
     const shares = sharingGates.map((gate) => [gate.name, { ...gate.reportShare(), is_last: isLast }]);
+    const ownUrls = gates
+      .map(({ name, ownUrl }) => [name, ownUrl.report(this.#settings?.contracts.get(name)?.endpoint)])
+      .filter(([, ownUrl]) => ownUrl);
     const messages = this.messageCounts.report();
     return {
       release: releaseSettings?.release ?? null,
@@ -217,6 +220,7 @@ class Integration {
       refused: this.#refusal ?? null,
       breakers: Object.fromEntries(gates.map((gate) => [gate.name, gate.reportBreaker()])),
       counters: Object.fromEntries(countedGates.map((gate) => [gate.name, gate.served.report(isLast)])),
+      ...(ownUrls.length > 0 && { own_urls: Object.fromEntries(ownUrls) }),
       ...(messages.length > 0 && { messages }),
       ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
     };

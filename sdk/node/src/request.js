@@ -31,6 +31,7 @@ const UNKNOWN_ORIGIN = "http://unknown.invalid";
 /**
  * @typedef {object} PreparedRequest
  * @property {string} url
+ * @property {boolean} isRelative whether the SDK has put a base URL before the caller's path
  * @property {CallOptions & SenderOptions & { headers: Record<string, string> }} init with header names in lower case
  * @property {string | undefined} callerKey the idempotency key that the caller has set
  * @property {boolean} isRepeatable whether sending it twice can't have a second effect
@@ -123,13 +124,14 @@ function prepare(input, init, contract, options) {
   // A mutation is a write, whatever its method.
   if (contract.graphqlOperations) isRepeatable = Boolean(headers[contract.idempotencyHeader ?? ""]);
   isRepeatable = contract.operation?.idempotent ?? isRepeatable;
-  const url = resolve(isRequest(input) ? input.url : String(input), options.baseUrl ?? contract.endpoint);
+  const target = isRequest(input) ? input.url : String(input);
+  const url = resolve(target, options.baseUrl ?? contract.endpoint);
   if (!url) return undefined;
   const dispatcher = init.dispatcher ?? /** @type {RequestInit["dispatcher"]} */ (options.dispatcher);
   const redirect = init.redirect ?? "follow";
   const fullInit = { signal: null, ...init, method, headers, dispatcher, redirect };
   if (init.body && (contract.retry.maxRetries > 0 || options.credentials)) fixBody(fullInit);
-  return { url, init: fullInit, callerKey, isRepeatable };
+  return { url, isRelative: url !== target, init: fullInit, callerKey, isRepeatable };
 }
 
 /**

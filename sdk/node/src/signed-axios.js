@@ -89,6 +89,7 @@ class SignedCall {
       };
       const contract = selectSettings(path, description, commonSettings, options);
       const request = prepareSigned(path, await this.#buildInit(contract, signal), contract, options);
+      request.isRelative = needsEndpoint;
       /** @param {unknown} _url @param {any} attempt */
       const send = (_url, attempt) => {
         const attemptConfig = { ...config, baseURL, data: attempt.body, signal: attempt.signal ?? undefined };

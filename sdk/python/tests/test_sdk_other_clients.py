@@ -62,6 +62,15 @@ def test_a_call_is_repeated_with_its_body_and_key_and_counted_once(make_integrat
     assert (counters["calls"], counters["retries"], counters["failures"]) == (1, 2, 0)
 
 
+def test_whole_urls_are_own_urls_until_a_call_follows_the_settings(make_integration, provider, send):
+    integration = make_integration()
+    with Provider() as other:
+        send(integration, "GET", f"{other.url}/payments?key=1")
+    assert integration.report()["own_urls"] == {"payments-api": {"origin": other.url, "differs": True}}
+    send(integration, "GET", "payments")
+    assert "own_urls" not in integration.report()
+
+
 def test_the_library_adds_no_retries_and_raises_its_own_error(make_integration, provider, send):
     provider.default_reply = Reply(cut=True)
     with pytest.raises((requests.ConnectionError, aiohttp.ClientConnectionError)):
@@ -327,6 +336,7 @@ def test_each_grpc_code_is_counted_by_its_outcome(make_integration, stock, reser
     with contextlib.suppress(grpc.RpcError):
         reserve(integration)
     require_counters(integration.report()["counters"]["payments-api"], [GRPC_OUTCOMES.get(code.name, "neither")])
+    assert integration.report()["own_urls"] == {"payments-api": {"origin": None, "differs": False}}
 
 
 def test_grpc_reports_whole_calls(make_integration, stock, reserve):

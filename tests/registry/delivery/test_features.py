@@ -43,6 +43,5 @@ def test_the_contract_is_tested_with_every_feature(path, start, end):
 
 
 def test_the_manual_names_every_setting():
-    assert read_names("docs/reference/live-settings.md", "your client obeys:", ".") == FEATURES - {ROLLOUTS} | {
-        MESSAGE_RETRIES
-    }
+    names = read_names("docs/reference/live-settings.md", "your client obeys:", ".")
+    assert names == FEATURES - {ROLLOUTS} | {MESSAGE_RETRIES}

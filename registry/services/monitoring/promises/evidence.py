@@ -44,7 +44,8 @@ _CLIENTS = """
         %(ended)s <> ALL(features) AND started_at < reported_at - %(silent_after)s AS is_service,
         ARRAY(SELECT key FROM jsonb_each(counters) WHERE value @? '$.calls ? (@ > 0)') AS counted,
         ARRAY(SELECT key FROM jsonb_each(counters) WHERE value ->> 'refused' IS NULL) AS without_refusals,
-        max(reported_at) AS last_at
+        max(reported_at) AS last_at, array_agg(instance.name) FILTER (
+            WHERE reported_at >= %(running_since)s AND own_urls @? '$.*.differs ? (@ == true)') AS with_other_url
     FROM registry_instancereport report JOIN registry_instance instance ON instance.id = instance_id
     JOIN registry_system system ON system.id = system_id
     WHERE integration_id = ANY(%(keys)s) AND report.environment_id = %(environment)s
@@ -66,6 +67,8 @@ class Evidence:
     without_refusals: set[str] = field(default_factory=set)
     """Those of `counted_contracts` whose last client, or any running one, doesn't count 401, 403 and 429."""
     ignored_features: set[str] = field(default_factory=set)
+    instances_with_other_url: list[str] = field(default_factory=list)
+    """The names of the running instances that don't call a signed URL."""
     differences: list[Observation] = field(default_factory=list)
     achievement: history.Achievement | None = None
     readings: list[Reading] = field(default_factory=list)
@@ -160,7 +163,12 @@ def _add_instances(by_id: dict[int, Evidence], environment: Environment) -> None
     running_since = timezone.now() - SILENT_AFTER
     running_without_refusals = set()
     for client in sql.select(
-        _CLIENTS, keys=reporting_ids, environment=environment.pk, ended=features.LAST_REPORT, silent_after=SILENT_AFTER
+        _CLIENTS,
+        keys=reporting_ids,
+        environment=environment.pk,
+        ended=features.LAST_REPORT,
+        silent_after=SILENT_AFTER,
+        running_since=running_since,
     ):
         evidence, system = by_id[client.integration_id], client.system
         evidence.reported_at, evidence.was_last_report_of_service = client.last_at, client.is_service
@@ -174,6 +182,7 @@ def _add_instances(by_id: dict[int, Evidence], environment: Environment) -> None
                 evidence.without_refusals.discard(name)
         if client.last_at < running_since:
             continue
+        evidence.instances_with_other_url += client.with_other_url or ()
         evidence.ignored_features.update(evidence.release.list_ignored(system, client.features))
         for contract in evidence.record.contracts:
             is_caller = system in (contract.consumer or system, contract.through)

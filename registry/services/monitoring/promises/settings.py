@@ -1,4 +1,4 @@
-"""Whether the instances have loaded the signed timeouts, retries, breakers and limits."""
+"""Whether the instances have loaded the signed timeouts, retries, breakers and limits, and call the signed URLs."""
 
 from collections.abc import Iterator
 from datetime import datetime
@@ -10,6 +10,7 @@ from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record import DesignRecord
 from registry.design.record.message_retries import find_contract_with_retries, list_retried_topics
+from registry.services.live.own_urls import name_instances
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 
@@ -26,6 +27,8 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     retried_topics = {topic.name or "" for topic in list_retried_topics(record)}
     if retried_topics:
         names.append("retries of messages")
+    if evidence.instances_with_other_url:
+        names.append("URLs")
     if not names:
         return
     sentence = f"Services have loaded the signed {join_words(names)}"
@@ -42,6 +45,9 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     doubtful_topics = {topic.name or "" for topic in record.topics if find_contract_with_retries(record, topic)}
     if wrong:
         yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")
+    elif strays := evidence.instances_with_other_url:
+        verb = "doesn't" if len(strays) == 1 else "don't"
+        yield reported(State.FAILS, f"{name_instances(strays, len(strays))} {verb} call the signed URL")
     elif ignored_settings := features.name_settings(evidence.ignored_features):
         yield reported(State.FAILS, f"An instance ignores {join_words(sorted(ignored_settings))}")
     elif doubtful_topics & consumed_names:

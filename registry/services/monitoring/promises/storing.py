@@ -28,7 +28,8 @@ _PLACES = """
     fact (integration_id, environment_id, text) AS (
         SELECT *, (SELECT max(number)::text FROM registry_release
             WHERE (integration_id, environment_id) = (live.integration_id, live.environment_id)) FROM live
-        UNION ALL SELECT DISTINCT integration_id, environment_id, (release_number, content_hash, refused_number)::text
+        UNION ALL SELECT DISTINCT integration_id, environment_id,
+            (release_number, content_hash, refused_number, own_urls)::text
             FROM registry_instancereport WHERE reported_at >= %(running_since)s
         UNION ALL SELECT integration_id, environment_id, postponements::text FROM registry_processtotal
             JOIN registry_instance instance ON instance.id = instance_id

@@ -151,8 +151,10 @@ class Client(httpx.Client):
     @base_url.setter
     def base_url(self, url: httpx.URL | str) -> None:
         self._endpoint = lambda: str(url)
+        self._rules.own_url.has_own_base = True
 
     def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
+        self._rules.own_url.note_target(url)
         return super().build_request(method, _join_path(self._endpoint, url), **options)
 
     def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
@@ -184,8 +186,10 @@ class AsyncClient(httpx.AsyncClient):
     @base_url.setter
     def base_url(self, url: httpx.URL | str) -> None:
         self._endpoint = lambda: str(url)
+        self._rules.own_url.has_own_base = True
 
     def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
+        self._rules.own_url.note_target(url)
         return super().build_request(method, _join_path(self._endpoint, url), **options)
 
     async def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:

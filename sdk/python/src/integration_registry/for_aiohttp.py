@@ -296,6 +296,7 @@ def _build_url(outlet: Outlet, get_base_url: Callable[[], str], keep_base_path: 
     url = URL(target)
     if url.absolute:
         return url
+    outlet.own_url.note_target(url)
     address = get_base_url()
     if not address:
         outlet.count_missing_url()

@@ -297,6 +297,7 @@ class _AsyncInterceptor(grpc.aio.UnaryUnaryClientInterceptor):  # type: ignore[m
 def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata: Iterable[Any] | None) -> Steps:
     contract = _select_settings(outlet.contract(), path)
     call = CallState("", contract=contract, own_timeout_s=timeout)
+    outlet.own_url.note_call("", contract.endpoint)
     metadata, has_key = _complete_metadata(list(caller_metadata or ()), outlet, contract)
     caller_ends_at = math.inf if timeout is None else call.started_at + timeout
     ends_at = min(call.ends_at, caller_ends_at)

@@ -95,6 +95,7 @@ class LiveSession(requests.Session, forks.ForkAware):
 
     def prepare_request(self, request: requests.Request) -> requests.PreparedRequest:
         url = request.url.decode() if isinstance(request.url, bytes) else str(request.url)
+        self._policy.rules.own_url.note_target(url)
         if not _ABSOLUTE_URL.match(url) and (base_url := self._get_base_url()):
             request = copy.copy(request)
             request.url = f"{base_url.removesuffix('/')}/{url.removeprefix('/')}"

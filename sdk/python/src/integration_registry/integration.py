@@ -25,6 +25,7 @@ from .line import Line, UnservedContract
 from .listeners import Listener, Listeners
 from .message_counts import MessageCounts
 from .modes import Mode
+from .own_url import OwnUrl
 from .policy import Policy
 from .remote import Remote
 from .settings import NO_TRACING, Contract, ErrorRow, Settings, Topic, Tracing
@@ -59,6 +60,7 @@ class Outlet:
     def __init__(self, integration: Integration, name: str, clock: Callable[[], float]) -> None:
         self.integration, self.name = integration, name
         self.reset_counts(clock)
+        self.own_url = OwnUrl()
         self.mode = integration.registry.mode
         self._blank_contract = Contract(name, errors=(_REFRESH_TOKEN,))
         self._has_warned_of_name = False
@@ -104,6 +106,7 @@ class Outlet:
         """Return the program's own URL, or the endpoint. A forked process catches up before the call begins."""
         if base_url is None:
             return self.endpoint()
+        self.own_url.has_own_base = True
         registry = self.integration.registry
         if registry.caught_up_process_id != os.getpid():
             registry.catch_up()
@@ -338,11 +341,13 @@ class Integration:
         current = follower.held
         settings = current.settings if current and current.settings.release else None
         contracts = current.settings.contracts if current else {}
-        breakers, shares = {}, {}
+        breakers, shares, own_urls = {}, {}, {}
         outlets = self._list_reported_outlets(contracts)
         for outlet in outlets:
             if outlet.name in contracts:
                 breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name])
+                if own_url := outlet.own_url.report(contracts[outlet.name].endpoint):
+                    own_urls[outlet.name] = own_url
                 if contracts[outlet.name].has_shared_limits:
                     shares[outlet.name] = outlet.line.report_share(contracts[outlet.name]) | {"is_last": is_last}
         message_totals = self.message_counts.report()
@@ -355,6 +360,7 @@ class Integration:
             "counters": {
                 outlet.name: outlet.report_counters(is_last=is_last) for outlet in outlets if not outlet.is_unserved
             },
+            **({"own_urls": own_urls} if own_urls else {}),
             **({"shares": shares} if shares else {}),
             **({"messages": message_totals} if message_totals else {}),
         }

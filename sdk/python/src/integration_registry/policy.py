@@ -36,6 +36,7 @@ from .graphql_calls.selection import Selector
 from .line import Line
 from .modes import Mode
 from .operations import select_operation
+from .own_url import OwnUrl
 from .settings import Contract, Tracing
 from .stacked_retries import RetryDetector
 from .token_pause import LATE_CREDENTIALS, call_ends_at
@@ -51,6 +52,7 @@ class Rules(Protocol):
     """Provides the current settings at the time of a call."""
 
     mode: Mode
+    own_url: OwnUrl
 
     @property
     def line(self) -> Line: ...
@@ -206,6 +208,7 @@ class Policy:
     ) -> Generator[Command, Result, Verdict]:
         if call.contract is None:
             call.contract = self._select_settings(call, exchange)
+            self.rules.own_url.note_call(exchange.url, call.contract.endpoint)
         contract = call.contract
         call.last_result = None
         line = self.rules.line

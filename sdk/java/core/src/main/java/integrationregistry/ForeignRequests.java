@@ -23,8 +23,12 @@ public final class ForeignRequests {
     return HttpRequest.newBuilder(accepted).method(method, HttpRequest.BodyPublishers.noBody());
   }
 
+  static boolean hasStandIn(HttpRequest request) {
+    return request.uri().toString().startsWith(STAND_IN);
+  }
+
   public static URI restoreUri(HttpRequest attempt, URI original) {
-    if (!attempt.uri().toString().startsWith(STAND_IN)) {
+    if (!hasStandIn(attempt)) {
       return attempt.uri();
     }
     if (attempt.uri().equals(replaceOrigin(original, STAND_IN))) {

@@ -20,6 +20,7 @@ final class Gate {
   final String contract;
   final WaitQueue queue = new WaitQueue(this);
   final RetryDetector retryDetector = new RetryDetector();
+  final OwnUrl ownUrl = new OwnUrl();
   final CallCounts servedCounts = new CallCounts();
   /** The calls before this process had any settings for the contract. */
   final CallCounts unservedCounts = new CallCounts();

@@ -57,6 +57,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     boolean hasKey = contract.idempotent() && contract.idempotencyHeader() != null;
     isRepeatable = operation.map(Contract.Operation::idempotent).orElse(hasKey || common.isDeclaredIdempotent());
     long callerNanos = Math.min(computeNanosLeft(options.getDeadline()), computeNanosLeft(context.getDeadline()));
+    gate.ownUrl.noteCall(OwnUrl.HIDDEN, common.endpoint());
     progress = new CallProgress(contract, gate, callerNanos);
     progress.showOwnTimeout(callerNanos);
     if (options.getCredentials() != null) {

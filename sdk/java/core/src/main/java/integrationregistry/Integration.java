@@ -247,6 +247,10 @@ public final class Integration {
             .put("since", status.since().toString());
         gate.reportCallerTimeoutMs().ifPresent(ms -> breaker.put("caller_timeout_ms", ms));
         counters.putPOJO(contract, gate.servedCounts.report(isLast));
+        gate.ownUrl.report(settings.contracts().get(contract).endpoint()).ifPresent(ownUrl -> {
+          ObjectNode ownUrls = report.has("own_urls") ? (ObjectNode) report.get("own_urls") : report.putObject("own_urls");
+          ownUrls.putPOJO(contract, ownUrl);
+        });
         if (gate.hasSharedLimits()) {
           ObjectNode shares = report.has("shares") ? (ObjectNode) report.get("shares") : report.putObject("shares");
           shares.putPOJO(contract, gate.reportShare(isLast));

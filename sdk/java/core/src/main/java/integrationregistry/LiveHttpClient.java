@@ -104,6 +104,7 @@ public final class LiveHttpClient extends HttpClient {
   /** Returns the URI of a path below the current endpoint. Without an endpoint, a failed call is counted. */
   public URI uri(String path) {
     String base = baseUrl != null ? baseUrl : requireEndpoint();
+    gate.ownUrl.noteRelativeCall();
     if (path.isEmpty()) {
       return URI.create(base);
     }
@@ -179,6 +180,11 @@ public final class LiveHttpClient extends HttpClient {
 
   private <T> Call<T> newCall(HttpRequest request) {
     Settings settings = integration.settingsFor(gate.contract);
+    if (baseUrl != null) {
+      gate.ownUrl.noteOwnBase();
+    }
+    URI target = ForeignRequests.hasStandIn(request) ? OwnUrl.HIDDEN : request.uri();
+    gate.ownUrl.noteCall(target, settings.contract(gate.contract).endpoint());
     return new Call<>(request, settings, gate, connections, credentials, baseUrl, redirects);
   }
 

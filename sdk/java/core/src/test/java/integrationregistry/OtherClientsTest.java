@@ -62,6 +62,7 @@ class OtherClientsTest {
     assertEquals(code, callGrpc(createCredentials(true), code, code).code());
     var report = Field.JSON.readTree(Field.JSON.writeValueAsString(integration.report(true)));
     assertEquals(1, report.at("/counters/api/calls").asInt());
+    assertEquals("{\"origin\":null,\"differs\":false}", report.at("/own_urls/api").toString());
     for (String counter : List.of("succeeded", "failures", "refused", "not_found")) {
       assertEquals(counter.equals(outcome) ? 1 : 0, report.at("/counters/api/" + counter).asInt(-1), counter);
     }
