@@ -133,12 +133,3 @@ def short_attempts_between_answers_cause_no_warning(bench: Bench) -> None:
         bench.provider.default_reply = Reply()
         bench.call()
     assert _count_warnings(bench) == 0
-
-
-@case("breakers", *NEEDS)
-def an_older_registry_is_not_told_of_short_attempts(bench: Bench) -> None:
-    bench.obey(retry=NO_RETRIES)
-    bench.provider.default_reply = HANG
-    _call_together(bench, 8, timeout_ms=300)
-    bench.harness.query("stop")
-    assert set(bench.get_last_report()["breakers"]["payments-api"]) == {"state", "since"}

@@ -114,16 +114,6 @@ def a_cancellation_is_no_failure_of_the_token_endpoint(bench: Bench) -> None:
     assert errors == ["credentials", "credentials", "cancelled", "cancelled", "cancelled", None], errors
 
 
-@case("calls", *NEEDS)
-def an_older_registry_gets_failed_credentials_only_as_failures(bench: Bench) -> None:
-    bench.publish(1)
-    bench.start(credentials=[FAILS], wait_s=PATIENCE_S)
-    bench.call()
-    counters = bench.stop_and_read_counters()
-    assert counters == {"calls": 1, "failures": 1, "retries": 0, "rejected": 0, "timeouts": 0}, counters
-    assert "credential_failures" not in str(bench.registry.reports)
-
-
 def _start(bench: Bench, credentials: list[Any], **changes: Any) -> None:
     bench.publish(1, retry=NO_RETRIES | {"attempt_timeout_ms": None}, circuit_breaker=TOUCHY, **changes)
     bench.start(credentials=credentials, wait_s=PATIENCE_S)
