@@ -94,7 +94,7 @@ class _Masker:
             sides = {}
             for side in ("before", "after"):
                 if change[side]:
-                    sides[side] = [self.mask_record(change[side][0], change["place"]), change[side][1]]
+                    sides[side] = [self.mask_record(change[side][0], change["place"]), *change[side][1:]]
             masked_changes.append(change | sides)
         return masked_changes
 
