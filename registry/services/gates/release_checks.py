@@ -85,7 +85,7 @@ def list_url_warnings(plan: Plan) -> list[str]:
 def _judge_health(plan: Plan, revision: Revision, *, requires_results: bool) -> Verdict:
     """Judge the version in the previous environment and in the target, and the target's own trouble."""
     source = plan.state.get_source(plan.environment)
-    previous = source and _judge_place(plan, source, revision, requires_results=requires_results)
+    previous = _judge_place(plan, source, revision, requires_results=requires_results) if source else None
     target = _judge_place(plan, plan.before, revision, requires_results=requires_results)
     places = [previous, target] if previous else [target]
     proofs = {place.proof for place in places}
