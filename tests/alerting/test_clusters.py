@@ -12,6 +12,7 @@ import yaml
 from django.utils import timezone
 
 from registry.services.monitoring.alerting import alertmanager_reading, connections
+from registry.services.monitoring.alerting.clusters import read_cluster
 from registry.services.monitoring.alerting.evidence import load_evidence
 from registry.services.monitoring.alerting.routing import check_routing
 from registry.services.monitoring.alerting.verdicts import LOADED, State
@@ -106,3 +107,11 @@ def test_failed_notifications_of_any_member_are_noticed(cluster, judge):
     no_failures = 'requests_failed_total{integration="webhook"} 0\n'
     wait_for(lambda: no_failures not in httpx.get(f"{url}/metrics").text)
     assert "failed to send notifications" in judge(cluster.balance()).reason
+
+
+def test_members_are_told_apart_by_their_start(cluster):
+    cluster.start_member()
+    url = cluster.balance()
+    members = read_cluster(lambda: httpx.get(f"{url}/metrics").text).members
+    assert len({member.key for member in members}) == 2
+    assert all(abs(member.started_at_s - timezone.now().timestamp()) < 120 for member in members)

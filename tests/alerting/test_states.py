@@ -10,11 +10,11 @@ from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.variants import list_variants
 from registry.models import Alertmanager, RuleReading, TelemetryServer
 from registry.services.monitoring.alerting.evidence import AlertEvidence, RuleSet
-from registry.services.monitoring.alerting.notifications import count_notifications
 from registry.services.monitoring.alerting.routing import check_routing
 from registry.services.monitoring.alerting.states import check_alerts
 from registry.services.monitoring.alerting.verdicts import State
 from registry.services.server_readings import Servers
+from tests.alerting.readings import Readings
 from tests.console import browsing
 
 
@@ -73,7 +73,9 @@ def test_the_registry_is_recognized_by_its_name_or_url(name, url, state):
 )
 def test_a_failed_notification_outlasts_a_restart_and_spares_other_channels(label, states):
     counter = f'alertmanager_notifications_failed_total{{integration="slack"{label}}}'
-    counts = count_notifications(f"{counter} 0", count_notifications(f"{counter} 2", [], {}, 1), {}, 9_999)
+    readings = Readings()
+    readings.read([f"{counter} 2"], 1)
+    counts = readings.read([f"{counter} 0"], 9_999)
     routings = [route_to(name, notification_counts=counts) for name in ("slack: #a", "slack: #b", "pagerduty: a")]
     assert [routing.verdict.state for routing in routings] == [*states, State.LOADED]
 
@@ -100,12 +102,12 @@ def test_connected_servers_do_not_tick_the_loading_of_rules(production):
 
 
 def test_a_receiver_that_is_down_is_doubted_before_alertmanager_gives_up():
-    counts, states = count_notifications("", [], {}, 0), []
+    readings, states = Readings(), []
     for now_s, tries, failed_tries in ((30, 5, 5), (60, 5, 5), (300, 6, 5)):
         metrics = (
             f'alertmanager_notification_requests_total{{integration="slack"}} {tries}\n'
             f'alertmanager_notification_requests_failed_total{{integration="slack"}} {failed_tries}'
         )
-        counts = count_notifications(metrics, counts, {}, now_s)
+        counts = readings.read([metrics], now_s)
         states.append(route_to("slack: #a", notification_counts=counts).verdict.state)
     assert states == [State.NOT_KNOWN, State.NOT_KNOWN, State.LOADED]

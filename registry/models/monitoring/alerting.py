@@ -65,6 +65,8 @@ class Alertmanager(ConnectedServer):
     """Why the last reading may not hold for all Alertmanagers of a cluster."""
     notification_counts = models.JSONField(default=list, db_default=[])
     """A list of `registry.services.monitoring.alerting.notifications.Count`."""
+    member_counts = models.JSONField(default=list, db_default=[])
+    """See `registry.services.monitoring.alerting.notifications.MemberCounts`."""
     hidden_webhooks = models.JSONField(default=list, db_default=[])
     own_receivers = models.JSONField(default=list, db_default=[])
     """The name, severities and environments of each receiver that can get alerts although no record names it."""

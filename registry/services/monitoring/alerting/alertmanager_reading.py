@@ -18,9 +18,9 @@ from registry.formats.monitoring.routing_tree import LoadedRoute, UnknownPattern
 from registry.models import Alert, Alertmanager, LoadedRoutes
 from registry.services import promql
 from registry.services.monitoring import alerts
-from registry.services.monitoring.alerting.clusters import read_cluster
+from registry.services.monitoring.alerting.clusters import Cluster, read_cluster
 from registry.services.monitoring.alerting.evidence import replace_contents
-from registry.services.monitoring.alerting.notifications import Count, count_notifications
+from registry.services.monitoring.alerting.notifications import Count, count_notifications, measure_increases
 from registry.services.monitoring.alerting.set_up import list_own_receivers
 from registry.services.monitoring.alerts import AlertReport
 from registry.services.server_readings import list_answering
@@ -95,10 +95,7 @@ def _fetch(server: Alertmanager) -> Snapshot:
     }
     with suppress(promql.ServerError):  # A proxy may only pass the API on.
         cluster = read_cluster(lambda: client.fetch_text("/metrics"))
-        metrics, earlier = cluster.metrics, map(Count._make, server.notification_counts)
-        columns["cluster_doubt"] = cluster.doubt
-        columns["notification_counts"] = count_notifications(metrics, earlier, configuration["route"], time.time())
-        columns["has_counters"] = "alertmanager_build_info" in metrics
+        columns |= _follow_counters(server, cluster, configuration["route"])
     return Snapshot(
         taken_at,
         datetime.fromisoformat(status["uptime"]),
@@ -107,6 +104,18 @@ def _fetch(server: Alertmanager) -> Snapshot:
         [_parse_alert(alert, silence_ends) for alert in firing if alert["labels"].get("integration")],
         columns,
     )
+
+
+def _follow_counters(server: Alertmanager, cluster: Cluster, route: dict[str, Any]) -> dict[str, object]:
+    last_read_s = server.read_at.timestamp() if server.read_at and server.has_counters else 0
+    increases, member_counts = measure_increases(cluster.members, server.member_counts, last_read_s)
+    earlier = map(Count._make, server.notification_counts)
+    return {
+        "cluster_doubt": cluster.doubt,
+        "member_counts": member_counts,
+        "notification_counts": count_notifications(increases, earlier, route, time.time()),
+        "has_counters": any("alertmanager_build_info" in member.metrics for member in cluster.members),
+    }
 
 
 def _parse_matcher(matcher: dict[str, Any]) -> list[str]:

@@ -13,9 +13,24 @@ MAX_TRIES = 50
 
 
 @dataclass(frozen=True, slots=True)
-class Cluster:
+class Member:
     metrics: str
-    """The metrics of all members that answered."""
+
+    @property
+    def started_at_s(self) -> float:
+        """0 on systems where Alertmanager doesn't say."""
+        return _read_gauge(self.metrics, "process_start_time_seconds")
+
+    @property
+    def key(self) -> str:
+        """What tells this process from others. Positions are the last resort, because they shift with a restart."""
+        return str(self.started_at_s or _read_gauge(self.metrics, "alertmanager_peer_position"))
+
+
+@dataclass(frozen=True, slots=True)
+class Cluster:
+    members: list[Member]
+    """Those that answered."""
     doubt: str
     """Why the routes and counters that were read may not be those of all members."""
 
@@ -38,7 +53,7 @@ def read_cluster(fetch_metrics: Callable[[], str]) -> Cluster:
         doubt = (
             f"The registry only reaches {len(members)} of {size} Alertmanagers. Connect an address that leads to all."
         )
-    return Cluster("\n".join(members.values()), doubt)
+    return Cluster([Member(metrics) for metrics in members.values()], doubt)
 
 
 def _read_gauge(metrics: str, name: str) -> float:

@@ -33,7 +33,7 @@ def connect(environment: Environment, access: Access, *, secret: str | None = No
         setattr(server, name, getattr(cleaned, name))
     server.changed_at, server.read_at, server.problem = timezone.now(), None, ""
     if "url" in changed:
-        server.notification_counts = []
+        server.notification_counts, server.member_counts = [], []
     server.save()
     details = {"url": server.url, "changed": changed + ([] if secret is None else ["secret"])}
     events.record("alertmanager.connected", by=by, subject=f"environment/{environment.slug}", data=details)
