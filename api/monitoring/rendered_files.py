@@ -11,10 +11,12 @@ from rest_framework.request import Request
 from api import bodies, etags, ignored_params
 from api.endpoints import Endpoint
 from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe
+from api.pins import SDK_AGENT
 from api.problems import ApiError
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
 from registry.formats import monitoring
+from registry.formats.monitoring.alertmanager import render_alertmanager_routes
 from registry.models import Environment
 from registry.services import alerting_tokens
 from registry.services.monitoring import designs
@@ -25,9 +27,9 @@ SHARED_SLACK = OpenApiParameter(
     "shared_slack",
     str,
     enum=["true", "false"],
-    default="true",
-    description="For `alertmanager` and `alertmanager-routes`: whether Slack routes also send to the webhook "
-    "in the secret `slack`.",
+    default="false",
+    description="For `alertmanager` and `alertmanager-routes`: whether all Slack routes use the webhook in the "
+    "secret `slack`, instead of that of their channel.",
 )
 ENVIRONMENT = OpenApiParameter(
     "environment",
@@ -78,21 +80,24 @@ class MonitoringFileEndpoint(Endpoint):
         fingerprint = designs.compute_fingerprint(slug, environment, with_retired=with_retired)
         if slug and not fingerprint:
             raise Http404
-        has_shared_slack = _parse_flag(request, SHARED_SLACK)
+        uses_shared_slack = _parse_flag(request, SHARED_SLACK)
         ignored_params.note(request, "format")
         if not rendering.has_routes:
             ignored_params.note(request, SHARED_SLACK.name)
-        variant = "" if has_shared_slack else "-own-slack"
+        write, variant = rendering.write, "-shared-slack" if uses_shared_slack else ""
+        if name == "alertmanager-routes" and request.headers.get("User-Agent", "").startswith(SDK_AGENT):
+            # Released versions of sync-alerts put each route at the top, so the one that stops alerts would come first.
+            write, variant = partial(render_alertmanager_routes, is_reversed=True), f"{variant}-reversed"
         etag = f'"{fingerprint or "none"}-{name}{variant}"'
         headers = {"ETag": etag, "Cache-Control": "private, no-cache"}
         if etags.is_unchanged(request.headers.get("If-None-Match"), etag):
             return HttpResponse(status=304, headers=headers)
         headers["Content-Disposition"] = f'inline; filename="{name}{rendering.ending}"'
         subjects = (
-            replace(subject, has_shared_slack_secret=has_shared_slack)
+            replace(subject, uses_shared_slack=uses_shared_slack)
             for subject in designs.iter_subjects(slug, environment, with_retired=with_retired)
         )
-        pieces = (piece.encode() for piece in rendering.write(subjects))
+        pieces = (piece.encode() for piece in write(subjects))
         return HttpResponse(pieces, content_type=f"{rendering.media_type}; charset=utf-8", headers=headers)
 
 

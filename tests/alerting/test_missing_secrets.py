@@ -56,6 +56,10 @@ def load_whole_file(monitoring):
     load(monitoring, yaml.safe_load(fetch(monitoring, "alertmanager")))
 
 
+def load_with_shared_webhook(monitoring):
+    load(monitoring, yaml.safe_load(fetch(monitoring, "alertmanager?shared_slack=true")))
+
+
 def load_merged_routes(monitoring):
     configuration, fetched = yaml.safe_load(OWN_FILE), yaml.safe_load(fetch(monitoring, "alertmanager-routes"))
     configuration["route"]["routes"][:0] = fetched["route"]["routes"]
@@ -102,12 +106,13 @@ def load_with_command(monitoring):
 @pytest.mark.parametrize(
     ("load_routes", "choose_webhooks"),
     [
-        (load_whole_file, lambda present: present),
-        (load_merged_routes, lambda present: present),
+        (load_whole_file, lambda present: present - {"slack"}),
+        (load_merged_routes, lambda present: present - {"slack"}),
+        (load_with_shared_webhook, lambda present: present & {"slack"}),
         (load_resources, lambda present: present - {"slack"}),
         (load_with_command, lambda present: {"slack-checkout"} & present or present),
     ],
-    ids=["alertmanager", "alertmanager-routes", "Operator", "sync-alerts"],
+    ids=["alertmanager", "alertmanager-routes", "shared_slack", "Operator", "sync-alerts"],
 )
 def test_a_missing_secret_only_loses_its_own_receiver(monitoring, slack, monkeypatch, load_routes, choose_webhooks):
     monkeypatch.setenv("REGISTRY_TOKEN", monitoring.secret)

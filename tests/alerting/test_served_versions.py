@@ -75,13 +75,16 @@ def test_an_outage_reaches_the_teams_of_the_served_versions(tmp_path, seed):
     assert "SUCCESS" in promtool("test", "rules", "test.yml", cwd=tmp_path)
     common = {"alertname": "IntegrationErrorRate", "integration": SLUG, "metric": ERRORS, "severity": "critical"}
     for labels, team in expected:
-        assert ask_amtool(tmp_path, common | labels) == f"{BUILT_IN_REGISTRY},{name_receiver(team)}"
+        assert (
+            ask_amtool(tmp_path, common | labels).removesuffix(",unrouted")
+            == f"{BUILT_IN_REGISTRY},{name_receiver(team)}"
+        )
 
 
 @pytest.mark.slow
 def test_production_keeps_its_route_until_a_promotion_and_regains_it_with_a_rollback(approved, ann, zoe, sign):
     def get_production_route():
-        return yaml.safe_load(render("alertmanager"))["route"]["routes"][-2]
+        return yaml.safe_load(render("alertmanager"))["route"]["routes"][-3]
 
     versions.require_promotion()
     first_route = get_production_route()

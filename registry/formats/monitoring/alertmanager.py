@@ -162,7 +162,24 @@ def _match_all_integrations(configuration: Configuration) -> list[str]:
     return ['integration!=""', *_match_own_alerts(configuration.alert_names)]
 
 
-def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool = True) -> Configuration:
+def _match_non_paging(subject: Subject, operator: str) -> list[str]:
+    """Return a matcher of the environments that may not page, or none if all may."""
+    environments = subject.environments
+    slugs = sorted(environment.slug for environment in environments if not can_page_in(environment, environments))
+    pattern = "|".join(map(re.escape, slugs)).replace("\\", "\\\\")
+    return [f'environment{operator}"{pattern}"'] if slugs else []
+
+
+def _list_stops(subject: Subject, *matchers: str) -> list[dict[str, Any]]:
+    """Return a route that keeps the alerts of environments that may not page from later routes, and from its parent.
+
+    It is a route of its own, because other matchers on the delivering routes would give each open incident a new key.
+    """
+    non_paging = _match_non_paging(subject, "=~")
+    return [{"matchers": [*matchers, *non_paging], "receiver": UNROUTED}] if non_paging else []
+
+
+def build_configuration(subjects: Iterable[Subject]) -> Configuration:
     receivers: dict[str, dict[str, Any]] = {UNROUTED: {"name": UNROUTED}}
     routes: list[dict[str, Any]] = []
     comments: list[str] = []
@@ -171,11 +188,10 @@ def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool 
     exceptions: list[dict[str, Any]] = []
     for subject in subjects:
         variants = list_variants(subject)
-        has_shared_secret = with_shared_slack and subject.has_shared_slack_secret
         for variant in variants:
             comments += (format_comment(f"{subject.slug}: {left_out}") for left_out in variant.plan.unrouted)
             for route in variant.plan.routes:
-                receivers[route.receiver] = _build_receiver(route, has_shared_secret=has_shared_secret)
+                receivers[route.receiver] = _build_receiver(route, uses_shared_slack=subject.uses_shared_slack)
         main = variants[0]
         own_names = {alert.name for variant in variants for alert in variant.alerts}
         alert_names |= own_names
@@ -207,10 +223,15 @@ def render_alertmanager(subjects: Iterable[Subject]) -> Iterator[str]:
     yield from configuration.comments
     routes, receivers = configuration.routes, configuration.receivers
     if first:
-        to_registry = {"matchers": _match_all_integrations(configuration), "receiver": BUILT_IN_REGISTRY}
+        own_alerts = _match_all_integrations(configuration)
+        to_registry = {"matchers": own_alerts, "receiver": BUILT_IN_REGISTRY}
         # An alert that the registry's route has matched no longer falls to the root's receiver by itself.
-        to_root = {"matchers": to_registry["matchers"], "continue": True}
-        routes = [to_registry | {"continue": True}, *routes, to_root]
+        to_root = {"matchers": own_alerts, "continue": True}
+        for route in routes:
+            if "receiver" not in route:  # It inherits that of the root, which people replace with their own.
+                route["routes"] += _list_stops(first[0])
+        stops = _list_stops(first[0], *own_alerts)
+        routes = [to_registry | {"continue": True}, *routes, *stops, to_root]
         receivers = [*receivers, build_registry_receiver(first[0]) | {"name": BUILT_IN_REGISTRY}]
     head: dict[str, Any] = {"route": {"receiver": UNROUTED, "group_by": GROUP_BY, "routes": routes}}
     if any("email_configs" in receiver for receiver in receivers):
@@ -219,8 +240,8 @@ def render_alertmanager(subjects: Iterable[Subject]) -> Iterator[str]:
     yield dump_yaml(head | {"receivers": receivers})
 
 
-def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
-    """Yield one route and its receivers, for the lists of an existing file."""
+def render_alertmanager_routes(subjects: Iterable[Subject], *, is_reversed: bool = False) -> Iterator[str]:
+    """Yield the routes and their receivers, for the lists of an existing file."""
     remaining = iter(subjects)
     first = next(remaining, None)
     if first is None:
@@ -236,7 +257,10 @@ def render_alertmanager_routes(subjects: Iterable[Subject]) -> Iterator[str]:
         "routes": [{"receiver": REGISTRY, "continue": True}, *configuration.routes],
     }
     receivers = [build_registry_receiver(first), *configuration.receivers]
-    yield dump_yaml({"route": {"routes": [route]}, "receivers": receivers})
+    routes = [route, *_list_stops(first, *_match_all_integrations(configuration))]
+    if is_reversed:
+        routes.reverse()
+    yield dump_yaml({"route": {"routes": routes}, "receivers": receivers})
 
 
 def build_registry_receiver(subject: Subject) -> dict[str, Any]:
@@ -274,10 +298,8 @@ def _build_route(route: Route, covered: Sequence[Alert], variant: Variant) -> di
         _match_one_of("metric", (alert.metric for alert in covered)),
         _match_one_of("severity", (alert.severity for alert in covered)),
     ]
-    environments = variant.subject.environments
-    non_production = [environment.slug for environment in environments if not can_page_in(environment, environments)]
-    if route.channel == "pagerduty" and non_production:
-        matchers.append(f'environment!~"{"|".join(map(re.escape, sorted(non_production)))}"'.replace("\\", "\\\\"))
+    if route.channel == "pagerduty":
+        matchers += _match_non_paging(variant.subject, "!~")
     child_route = {"matchers": matchers, "receiver": route.receiver, "continue": True}
     plan = variant.plan
     if plan.has_list_for(route.receiver) and (exclusions := list(_list_exclusions(covered, covered, plan.alerts))):
@@ -290,13 +312,13 @@ def _match_one_of(label: str, values: Iterable[str]) -> str:
     return f'{label}=~"{"|".join(sorted(set(values)))}"'
 
 
-def _build_receiver(route: Route, *, has_shared_secret: bool) -> dict[str, Any]:
+def _build_receiver(route: Route, *, uses_shared_slack: bool) -> dict[str, Any]:
     configs: list[dict[str, Any]]
     if route.channel == "pagerduty":
         configs = [{"routing_key_file": get_secret_path(route), "severity": URGENCY, "description": SUMMARIES}]
         configs[0] |= {"client": "Integration registry", "client_url": PROBLEM_URL}
     elif route.channel == "slack":
-        configs = _list_slack_configs(route, has_shared_secret=has_shared_secret)
+        configs = [_build_slack_config(route, uses_shared_slack=uses_shared_slack)]
     elif route.channel == "email":
         configs = [{"to": escape_template(route.target), "headers": {"Subject": HEADLINE}, "text": TEXT, "html": ""}]
     else:
@@ -307,19 +329,17 @@ def _build_receiver(route: Route, *, has_shared_secret: bool) -> dict[str, Any]:
     }
 
 
-def _list_slack_configs(route: Route, *, has_shared_secret: bool) -> list[dict[str, Any]]:
-    """Return the route's own webhook, and the shared one. Alertmanager logs a missing file and uses the other."""
+def _build_slack_config(route: Route, *, uses_shared_slack: bool) -> dict[str, Any]:
+    """A receiver gets only one webhook, because Alertmanager would send to each."""
     channel = escape_template(route.target)
     config = {"api_url_file": get_secret_path(route), "channel": channel, "text": _escape_for_slack(TEXT)}
     headline = _escape_for_slack(HEADLINE)
     # Phones show the fallback.
     config |= {"title": headline, "fallback": headline, "title_link": PROBLEM_URL}
-    if not has_shared_secret:
-        return [config]
-    footer = (
-        f"For {channel}, sent with the shared webhook. Put that channel's own webhook into {get_secret_path(route)}."
-    )
-    return [config, config | {"api_url_file": f"{SECRETS}/slack", "footer": footer}]
+    if not uses_shared_slack:
+        return config
+    footer = f"For {channel}, sent with the shared webhook."
+    return config | {"api_url_file": f"{SECRETS}/slack", "footer": footer}
 
 
 def _escape_for_slack(template: str) -> str:

@@ -3,6 +3,7 @@
 import hashlib
 import re
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Any
 
 from .alertmanager import (
@@ -52,7 +53,7 @@ def render_alertmanager_config(subjects: Iterable[Subject]) -> Iterator[str]:
     One without routes replaces an older one that had some.
     """
     for subject in subjects:
-        configuration = build_configuration([subject], with_shared_slack=False)
+        configuration = build_configuration([replace(subject, uses_shared_slack=False)])
         yield from configuration.comments
         route: dict[str, Any] = {"matchers": match_integration(subject, configuration.alert_names)}
         # A resource has one route, so those of single environments become its first children.

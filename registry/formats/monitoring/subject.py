@@ -48,8 +48,8 @@ class Subject:
     environments: tuple[MonitoredEnvironment, ...]
     url: str
     """The registry's public URL, without a slash at the end."""
-    has_shared_slack_secret: bool = True
-    """Whether Alertmanager may have one Slack webhook for all routes."""
+    uses_shared_slack: bool = False
+    """Whether all Slack routes use one webhook, instead of that of their channel."""
     observed: tuple[ObservedCalls, ...] = ()
     served: tuple[ServedVersion, ...] = ()
     environment_matchers: tuple[str, ...] = ()

@@ -88,15 +88,14 @@ class TestRecordWithAlerts:
         assert [rule["for"] for rule in group["rules"] if rule.get("alert") == "IntegrationCircuitOpen"] == ["17s"]
 
     @pytest.mark.slow
-    def test_each_slack_route_has_its_own_and_a_shared_secret(
-        self, approved: Integration, reader: CheckedClient
-    ) -> None:
+    def test_each_slack_route_has_one_webhook(self, approved: Integration, reader: CheckedClient) -> None:
         def list_secrets(query: str) -> list[str]:
             receivers = yaml.safe_load(reader.get(f"{ALL}/alertmanager{query}").content)["receivers"]
             configs = [config for receiver in receivers for config in receiver.get("slack_configs", [])]
             assert all(config["send_resolved"] for config in configs)
             return [config["api_url_file"].removeprefix("/etc/alertmanager/secrets/") for config in configs]
 
-        assert list_secrets("") == ["slack-checkout", "slack", "slack-payments", "slack"]
+        assert list_secrets("") == ["slack-checkout", "slack-payments"]
+        assert list_secrets("?shared_slack=true") == ["slack", "slack"]
         assert list_secrets("?shared_slack=false") == ["slack-checkout", "slack-payments"]
         assert reader.get(f"{ALL}/alertmanager?shared_slack=perhaps").status_code == 422

@@ -129,8 +129,8 @@ def test_a_service_reports_dead_letters_only_where_the_registry_has_no_source(tm
 
 def test_the_urgent_alerts_of_an_outage_are_one_group(tmp_path: Path) -> None:
     configuration = yaml.safe_load(write([build_payments(EVERYTHING)], tmp_path)["alertmanager"])
-    _, integration, _ = configuration["route"]["routes"]
-    assert [(route["matchers"][:2], route.get("group_by")) for route in integration["routes"]] == [
+    _, integration, *_ = configuration["route"]["routes"]
+    assert [(route["matchers"][:2], route.get("group_by")) for route in integration["routes"][:-1]] == [
         (
             [
                 'metric=~"error_budget|integration_circuit_open|integration_error_rate|synthetic_check"',

@@ -1,5 +1,6 @@
 """Puts the registry's route and receivers into an Alertmanager's own file, and keeps the rest with its comments."""
 
+import copy
 import io
 import json
 from collections.abc import Iterator
@@ -87,7 +88,8 @@ class Merger:
                 receivers.append(receiver)
             elif old != receiver:
                 receivers[positions[name]] = receiver
-        for route in fetched["route"]["routes"]:
+        # The route that delivers and continues has to end up before the one that stops alerts.
+        for route in sorted(fetched["route"]["routes"], key=lambda route: bool(route.get("continue"))):
             routes.insert(0, route)
 
     def _has_lost_its_secret(self, receiver: Any) -> bool:
@@ -102,11 +104,13 @@ class Merger:
         for kind in receiver.keys() - {"name"}:
             if kind == "email_configs":
                 return "" if has_mail_server else "set smtp_smarthost and smtp_from under `global`."
-            # Slack has two: the webhook of its channel, and one for all channels.
-            problems = [self._locate_secret(config) for config in receiver[kind]]
+            configs = [receiver[kind][0]]
+            if kind == "slack_configs":
+                configs.append(_use_shared_webhook(configs[0]))
+            problems = [self._locate_secret(config) for config in configs]
             if all(problems):
                 return problems[0]
-            receiver[kind] = [receiver[kind][problems.index("")]]
+            receiver[kind] = [configs[problems.index("")]]
         return ""
 
     def _locate_secret(self, config: Any) -> str:
@@ -124,6 +128,16 @@ class Merger:
             del config[name]
             config["url"] = secret
         return ""
+
+
+def _use_shared_webhook(config: Any) -> Any:
+    shared = copy.deepcopy(config)
+    shared["api_url_file"] = "slack"
+    shared["footer"] = (
+        f"For {config['channel']}, sent with the shared webhook. "
+        f"Put that channel's own webhook into {config['api_url_file']}."
+    )
+    return shared
 
 
 @lru_cache(maxsize=2)
