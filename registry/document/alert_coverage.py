@@ -4,6 +4,7 @@ import zlib
 from dataclasses import dataclass
 
 from registry.design.alerts.listing import label_by_key
+from registry.design.alerts.misleading import find_mismatch
 from registry.design.alerts.proposals import propose_alerts
 from registry.design.alerts.routes import format_receivers, plan_alerts
 from registry.design.alerts.signals import SYNTHETIC_CHECK
@@ -32,6 +33,7 @@ class Checkbox:
 class RouteChoice:
     row: Node
     checkboxes: list[Checkbox]
+    needs_list: bool
 
     @property
     def title(self) -> str:
@@ -74,5 +76,6 @@ def list_choices(routes: Node, slug: str) -> list[RouteChoice]:
             keys = [alert.key for alert in propose_alerts(row.stored.condition, alerts, slug)]
         unknown = {key: f"{key} (no such alert)" for key in keys if key not in labels and key != NO_ALERTS}
         checkboxes = [Checkbox(key, label, key in keys) for key, label in (labels | unknown).items()]
-        choices.append(RouteChoice(row, checkboxes))
+        needs_list = find_mismatch(row.stored, alerts, slug) is not None
+        choices.append(RouteChoice(row, checkboxes, needs_list))
     return choices

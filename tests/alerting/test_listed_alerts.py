@@ -6,39 +6,29 @@ import subprocess
 import pytest
 import yaml
 
+from registry.design.alerts.proposals import propose_alerts
 from registry.design.alerts.routes import plan_alerts
 from registry.design.record import documents
 from registry.design.rules import check
 from registry.formats.monitoring.alertmanager import BUILT_IN_REGISTRY, build_configuration, render_alertmanager
 from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
 from registry.formats.monitoring.proof_rules import TEST_ALERT
+from tests.alerting.callers import (
+    ALL,
+    BREAKER,
+    BUDGETS,
+    CHECK,
+    ERRORS,
+    FAST,
+    LAG,
+    LATENCY,
+    LETTERS,
+    METRICS,
+    SLOWER,
+    SLOWEST,
+    build_caller,
+)
 from tests.programs import find_program
-from tests.registry.formats.monitoring.subjects import build_subject
-
-ERRORS, LATENCY, BREAKER = "integration_error_rate", "integration_latency_p99_ms", "integration_circuit_open"
-LETTERS, LAG, CHECK = "integration_dlq_depth", "integration_consumer_lag", "synthetic_check"
-METRICS = [
-    {"name": ERRORS, "condition": "above", "threshold": "5", "lasting": "PT5M", "severity": "high"},
-    {"name": LATENCY, "condition": "above", "threshold": "1000", "severity": "medium"},
-    {"name": BREAKER, "condition": "equals", "threshold": "1", "severity": "critical"},
-    {"name": LETTERS, "condition": "above", "threshold": "0", "severity": "high"},
-    {"name": LAG, "condition": "above", "threshold": "1000", "severity": "high"},
-]
-BUDGETS = {f"IntegrationErrorBudget{window}": f"error_budget_{window}" for window in ("1h", "6h", "3d")}
-FAST, SLOWER, SLOWEST = BUDGETS.values()
-ALL = {ERRORS, LATENCY, BREAKER, LETTERS, LAG, CHECK, FAST, SLOWER, SLOWEST}
-
-
-def build_caller(slug, ticks, metrics=METRICS, condition="Everything"):
-    routes = [
-        {"condition": condition, "channel": "slack", "target": team, "alerts": keys} for team, keys in ticks.items()
-    ]
-    return build_subject(
-        slug,
-        contracts=[{"name": "api", "provider": "payments"}],
-        sla={"availability_percent": "99.9"},
-        monitoring={"metrics": metrics, "alert_routes": routes},
-    )
 
 
 def check_routing(folder, callers, **other_labels):
@@ -92,7 +82,7 @@ def test_listing_what_the_words_select_changes_no_route():
     assert by_words == by_list
 
 
-def list_hints(record):
+def list_findings(record):
     return [finding for finding in check(record) if finding.code == "alert-route-misleading"]
 
 
@@ -121,14 +111,38 @@ def list_hints(record):
         ("Breaker open > 5 min", {BREAKER}),
     ],
 )
-def test_misleading_words_get_a_repair(condition, meant):
+def test_misleading_words_need_a_list_which_is_proposed(condition, meant):
     record = build_caller("one", {"a": []}, condition=condition).record
-    [hint] = list_hints(record)
-    for pointer, plain in hint.repair.values:
+    [finding] = list_findings(record)
+    assert finding.severity == "error"
+    assert {alert.key for alert in propose_alerts(condition, plan_alerts(record, "one").alerts, "one")} == meant
+
+
+@pytest.mark.parametrize("condition", ["Anything except latency", "Alles außer latency", "Errors > 5 % and lag > 1000"])
+def test_a_guess_is_no_repair(condition):
+    [finding] = list_findings(build_caller("one", {"a": []}, condition=condition).record)
+    assert finding.repair is None
+
+
+@pytest.mark.parametrize(
+    ("condition", "meant"),
+    [
+        ("Error rate > 5%", {ERRORS}),
+        ("Error rate > 50%", {ERRORS}),
+        ("Error budget", {FAST, SLOWER, SLOWEST}),
+        ("Lag below 1000", {LAG}),
+        ("Breaker open for 10 minutes", {BREAKER}),
+        ("Missing files", set()),
+    ],
+)
+def test_understood_words_get_a_repair(condition, meant):
+    record = build_caller("one", {"a": []}, condition=condition).record
+    [finding] = list_findings(record)
+    for pointer, plain in finding.repair.values:
         record = documents.replace_value(record, pointer, plain)
     plan = plan_alerts(record, "one")
     assert {alert.key for alert in plan.alerts if plan.list_receivers(alert)} == meant
-    assert list_hints(record) == []
+    assert list_findings(record) == []
 
 
 @pytest.mark.parametrize(
@@ -144,5 +158,5 @@ def test_misleading_words_get_a_repair(condition, meant):
         "Lag > 1,000 or dead letters",
     ],
 )
-def test_true_words_get_no_hint(condition):
-    assert list_hints(build_caller("one", {"a": []}, condition=condition).record) == []
+def test_true_words_get_no_finding(condition):
+    assert list_findings(build_caller("one", {"a": []}, condition=condition).record) == []

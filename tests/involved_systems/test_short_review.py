@@ -24,7 +24,7 @@ from tests.involved_systems.records import build_document
 from tests.registry.services.review.signing_steps import ALL_FIVE, submit
 
 TWO = {"author": 1, "approver": 1}
-ROUTE = {"condition": "Circuit breaker open", "channel": "pagerduty", "target": "checkout", "escalation": "On call"}
+ROUTE = {"condition": "Any alert", "channel": "pagerduty", "target": "checkout", "escalation": "On call"}
 DOCUMENT = build_document(
     topology={"provider_store": "payments-db", "alert_system": "PagerDuty"},
     testing={

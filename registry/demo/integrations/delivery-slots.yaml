@@ -571,7 +571,7 @@ document:
         channel: slack
         target: '#delivery-alerts'
         escalation: Investigate within 1 hour, in working hours
-      - condition: Error rate > 3 %
+      - condition: Error rate > 3 %, or error budget
         channel: pagerduty
         target: delivery-on-call
         escalation: On-call engineer

@@ -353,7 +353,7 @@ document:
         channel: slack
         target: '#customer-alerts'
         escalation: Investigate within 1 hour, in working hours
-      - condition: Error rate > 5 %
+      - condition: Error rate > 5 %, or error budget
         channel: pagerduty
         target: customer-on-call
         escalation: On-call engineer

@@ -265,7 +265,7 @@ document:
         channel: slack
         target: '#customer-alerts'
         escalation: Read by the team; nobody is woken
-      - condition: Error rate > 5 %
+      - condition: Error rate > 5 %, or error budget
         channel: pagerduty
         target: customer-on-call
         escalation: On-call engineer

@@ -314,7 +314,7 @@ document:
         channel: slack
         target: '#checkout-alerts'
         escalation: Read by the team; nobody is woken
-      - condition: Error rate > 2 %
+      - condition: Error rate > 2 %, or error budget
         channel: pagerduty
         target: checkout-on-call
         escalation: On-call engineer

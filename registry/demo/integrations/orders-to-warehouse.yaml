@@ -290,7 +290,7 @@ document:
         channel: slack
         target: '#fulfilment-alerts'
         escalation: Investigate within 1 hour, in working hours
-      - condition: Error rate > 1 %
+      - condition: Error rate > 1 %, or error budget
         channel: pagerduty
         target: fulfilment-on-call
         escalation: On-call engineer

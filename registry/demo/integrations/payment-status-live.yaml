@@ -309,7 +309,7 @@ document:
         channel: slack
         target: '#payments-alerts'
         escalation: Investigate within 1 hour, in working hours
-      - condition: Error rate > 5 %
+      - condition: Error rate > 5 %, or error budget
         channel: pagerduty
         target: payments-on-call
         escalation: On-call engineer

@@ -198,7 +198,8 @@ document:
         channel: email
         target: finance-systems@groenmarkt.example
         escalation: Finance systems by 09:00; payments on-call if the file was never written
-      - condition: Control total differs
+        alerts: [integration_payments_ledger_file_age_hours]
+      - condition: Any alert
         channel: slack
         target: '#finance-systems'
         escalation: Nobody books until both teams agree on the cause

@@ -272,7 +272,7 @@ document:
         channel: slack
         target: '#catalogue-alerts'
         escalation: Read by the team; nobody is woken
-      - condition: Error rate > 3 %
+      - condition: Error rate > 3 %, or error budget
         channel: pagerduty
         target: catalogue-on-call
         escalation: On-call engineer

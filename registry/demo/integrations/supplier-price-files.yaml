@@ -159,7 +159,8 @@ document:
         channel: email
         target: catalogue@groenmarkt.example
         escalation: Next working day
-      - condition: Error rate > 5 %
+        alerts: [integration_supplier_prices_list_age_days]
+      - condition: Error rate > 5 %, or error budget
         channel: email
         target: catalogue@groenmarkt.example
         escalation: Next working day

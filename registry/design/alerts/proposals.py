@@ -1,10 +1,11 @@
-"""Interprets the free text of a route's condition. The result is only proposed, and never decides who gets an alert."""
+"""Guesses what the condition of a route means. The editor shows the guess as ticks, which a person has to confirm."""
 
 import re
 from collections.abc import Sequence
 from decimal import Decimal
 
 from ..quantities.times import get_unit_seconds
+from .conditions import read_condition
 from .listing import Alert
 from .routes import SEVERITIES, STOP_WORDS, split_words
 from .signals import CUSTOM, MISSING_DATA, MISSING_FILE, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK, Signal
@@ -46,6 +47,8 @@ _DIRECTIONS = {
 
 def propose_alerts(condition: str, alerts: Sequence[Alert], slug: str) -> list[Alert]:
     """Return the alerts that the words mean. Words that name none of them propose none."""
+    if meaning := read_condition(condition, alerts):
+        return meaning.alerts
     clauses, exceptions = _split_clauses(condition)
     meant = set() if clauses else set(alerts)
     for clause in clauses:
@@ -54,15 +57,6 @@ def propose_alerts(condition: str, alerts: Sequence[Alert], slug: str) -> list[A
         if split_words(clause) - _GENERAL_WORDS or split_words(clause).intersection(SEVERITIES):
             meant.difference_update(_read_clause(clause, alerts, slug))
     return [alert for alert in alerts if alert in meant]
-
-
-def find_misquoted(condition: str, alerts: Sequence[Alert], slug: str) -> Alert | None:
-    """Return an alert to which the words give another threshold, direction or delay than it has."""
-    for clause in _split_clauses(condition)[0]:
-        named = _read_clause(clause, alerts, slug)
-        if named and not any(_fits_numbers(clause, alert) for alert in named):
-            return named[0]
-    return None
 
 
 def _split_clauses(condition: str) -> tuple[list[str], list[str]]:

@@ -15,6 +15,7 @@ from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord
 from registry.design.record.upgrades import FORMAT
 from registry.design.rules import Catalog, check, merge_equal_findings, sort_findings
+from registry.design.rules.operating import alert_routes
 from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
 from registry.design.writing.identities import Identities
@@ -210,7 +211,17 @@ def check_record_unredacted(
         findings = check(record, catalog, reuses=reuses)
         if any(finding.code == privacy.SECRET_RULE for finding in findings):
             findings = privacy.mark_leaked_secrets(findings, record, _iter_kept_records(revision))
+        has_misleading_route = any(finding.code == alert_routes.MISLEADING_RULE for finding in findings)
+        if has_misleading_route and (signed := _find_last_signed(revision)):
+            findings = alert_routes.excuse_signed_routes(findings, record, signed.record)
         return sort_findings(record, [*merge_equal_findings(findings), *across.list_findings(revision, record)])
+
+
+def _find_last_signed(revision: Revision) -> Revision | None:
+    if revision.approved_at:
+        return revision
+    approved = Revision.objects.filter(integration_id=revision.integration_id, approved_at__isnull=False)
+    return approved.order_by("number").last()
 
 
 def _select_secrets(catalog: Catalog, revision: Revision, planned_secrets: Mapping[str, str]) -> Catalog:

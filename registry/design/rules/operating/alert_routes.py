@@ -1,67 +1,88 @@
 """Whether each alert route gets the alerts that it seems to get."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
+from ...alerts.conditions import Meaning
 from ...alerts.listing import Alert, join_first, label_by_key, name_alerts
-from ...alerts.proposals import find_misquoted, propose_alerts
-from ...alerts.routes import plan_alerts, select_alerts, split_words
+from ...alerts.misleading import find_mismatch
+from ...alerts.routes import plan_alerts, split_words
 from ...alerts.signals import SYNTHETIC_CHECK, find_signal
-from ...record import pointers
-from ...record.findings import Repair, Severity
+from ...record import DesignRecord, pointers
+from ...record.findings import Finding, Repair, Severity
 from ...record.monitoring import NO_ALERTS, AlertRoute, Monitoring
 from ..base import RuleResults, Scope, rule
 from ..repairs import set_value
 
+MISLEADING_RULE = "alert-route-misleading"
 MAX_CONDITION_LENGTH = 300
 QUIETEST_FIRST = ("slack", "email", "webhook", "pagerduty")
 
 
-@rule("alert-route-misleading", Severity.HINT, "A route gets other alerts than it says", on=Monitoring)
+@rule(MISLEADING_RULE, Severity.ERROR, "A route may get other alerts than it says", on=Monitoring)
 def check_alert_route_misleading(scope: Scope[Monitoring]) -> RuleResults:
-    """Without a list, single words of the condition select a route's alerts. Numbers and words such as “except” are
-    ignored, and unknown words select every alert.
+    """Without a list, single words of the condition select a route's alerts. That is only accepted if the registry
+    understands every word, and the route gets exactly what they name. For a route that was signed with the same
+    condition and receiver, this is only a suggestion.
 
-    Example: “Error rate > 5 %” also gets the alerts of the error budget, which may fire at 0.1 %. Better: a list.
+    Bad: “Anything except latency”, which gets only the alert about latency. Good: “Latency”, or a list.
 
     Tick the route's alerts. To change when an alert fires, change its metric.
     """
     slug = _get_slug(scope)
-    alerts = plan_alerts(scope.record, slug).alerts
+    plan = plan_alerts(scope.record, slug)
     for path, route in _list_routes(scope.part):
-        if route.alerts or not route.condition or not route.channel or _awaits_threshold(route.condition, scope.part):
+        mismatch = find_mismatch(route, plan.alerts, slug)
+        is_understood = mismatch is None or mismatch.meaning is not None
+        if is_understood and _awaits_threshold(route.condition or "", scope.part):
             continue
-        covered = select_alerts(route, alerts, slug)
-        meant = propose_alerts(route.condition, alerts, slug)
-        sentences = _describe_differences(covered, meant)
-        keys = list(label_by_key(meant))
-        label = f"List {name_alerts(meant)}" if len(keys) <= 1 else f"List the {len(keys)} alerts that it names"
-        if not keys:
-            label = "Send nothing by this route"
-        repair = set_value(label, f"{path}.alerts", keys or [NO_ALERTS])
-        if meant and (misquoted := find_misquoted(route.condition, alerts, slug)):
-            sentences.insert(0, f"Numbers in a route are ignored. The alert is “{misquoted.label}”.")
-            wording = (f"{path}.condition", _write_condition(meant))
-            repair = Repair(f"{label}, and reword the route", (*repair.values, wording))
-        if sentences:
-            fix = "Tick its alerts." if meant else "Add a metric for it, or tick its alerts."
-            yield f"{path}.condition", " ".join(sentences), fix, repair
+        place, fix = f"{path}.condition", "Tick its alerts, or list them in its field “alerts”."
+        if mismatch and mismatch.meaning:
+            yield place, mismatch.describe(), fix, _build_repair(path, mismatch.meaning)
+        elif mismatch:
+            # A guess is no repair: change sets apply those unseen.
+            yield place, mismatch.describe(), fix
+        elif route in plan.idle_routes and route.condition:
+            message = "This condition matches no alert. The route gets no alerts."
+            repair = _build_repair(path, Meaning([]))
+            yield place, message, "Add a metric for it, or tick its alerts.", Severity.HINT, repair
+
+
+def excuse_signed_routes(findings: Iterable[Finding], record: DesignRecord, signed: DesignRecord) -> list[Finding]:
+    """Return the findings, with only a hint for each misleading route that `signed` already has."""
+    signed_routes = {_identify(route) for route in signed.monitoring.alert_routes}
+    signed_paths = set()
+    for path, route in _list_routes(record.monitoring):
+        if _identify(route) in signed_routes:
+            signed_paths.add(f"monitoring.{path}.condition")
+    excused = []
+    for finding in findings:
+        is_signed = finding.code == MISLEADING_RULE and finding.path in signed_paths
+        excused.append(replace(finding, severity=Severity.HINT) if is_signed else finding)
+    return excused
+
+
+def _identify(route: AlertRoute) -> tuple[object, ...]:
+    """The escalation doesn't decide who gets what."""
+    return route.condition, route.channel, route.target, route.alerts
+
+
+def _build_repair(path: str, meaning: Meaning) -> Repair:
+    keys = list(label_by_key(meaning.alerts))
+    if not keys:
+        return set_value("Send nothing by this route", f"{path}.alerts", [NO_ALERTS])
+    label = f"List {name_alerts(meaning.alerts)}" if len(keys) == 1 else f"List the {len(keys)} alerts that it names"
+    repair = set_value(label, f"{path}.alerts", keys)
+    if not meaning.misquoted:
+        return repair
+    wording = (f"{path}.condition", _write_condition(meaning.alerts))
+    return Repair(f"{label}, and reword the route", (*repair.values, wording))
 
 
 def _awaits_threshold(condition: str, monitoring: Monitoring) -> bool:
     """That blank has a finding of its own, and filling it in changes what the words select."""
     unfinished = [metric for metric in monitoring.metrics if metric.condition and metric.threshold is None]
     return any(find_signal(metric.name or "").words & split_words(condition) for metric in unfinished)
-
-
-def _describe_differences(covered: Sequence[Alert], meant: Sequence[Alert]) -> list[str]:
-    if not meant:
-        return [f"This condition matches no alert. The route gets {name_alerts(covered)}."]
-    sentences = []
-    if surplus := [alert for alert in covered if alert not in meant]:
-        sentences.append(f"The route also gets {name_alerts(surplus)}.")
-    if missing := [alert for alert in meant if alert not in covered]:
-        sentences.append(f"The route doesn't get {name_alerts(missing)}.")
-    return sentences
 
 
 def _write_condition(alerts: Sequence[Alert]) -> str:

@@ -5,7 +5,8 @@ from dataclasses import replace
 from datetime import datetime
 
 from registry.design.alerts.listing import Alert, name_alerts
-from registry.design.alerts.routes import Plan, format_receivers
+from registry.design.alerts.misleading import find_mismatch
+from registry.design.alerts.routes import Plan, format_receivers, plan_alerts
 from registry.design.alerts.signals import SYNTHETIC_CHECK
 from registry.design.alerts.titles import build_title
 from registry.design.quantities.plurals import format_count
@@ -25,6 +26,7 @@ TITLES = {Kind.ALERT: "Alerts wouldn't arrive as signed", Kind.ROLLBACK: "The au
 
 
 def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    yield from _check_route_words(record, evidence)
     stated_names = {metric.name for metric in record.monitoring.metrics}
     lost_alerts = _list_lost_alerts(evidence)
     for alert_state in evidence.alerts:
@@ -47,6 +49,27 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
         text = f"Prometheus still has {format_count(evidence.unsigned_alerts, 'alert')} of another version"
         sentence, read_at = "Only the signed alerts fire", evidence.alerts[0].read_at
         yield Promise(Kind.ALERT, POINTERS[Kind.ALERT], sentence, State.FAILS, text, _link_update(), SOURCE, read_at)
+
+
+def _check_route_words(record: DesignRecord, evidence: Evidence) -> Iterator[Promise]:
+    slug = evidence.release.integration.slug
+    alerts = plan_alerts(record, slug).alerts
+    for route in record.monitoring.alert_routes:
+        mismatch = find_mismatch(route, alerts, slug)
+        # The template's "Error rate > 5 %" also gets the error budget. Nobody misses an alert because of that.
+        if mismatch is None or mismatch.only_adds_budget or not route.target:
+            continue
+        receiver = format_receivers([f"{route.channel}: {route.target}"])
+        yield Promise(
+            Kind.ALERT,
+            POINTERS[Kind.ALERT],
+            f"The route “{route.condition}” to {receiver} gets the alerts that it names",
+            State.FAILS,
+            mismatch.describe().removesuffix("."),
+            Step("Tick its alerts", evidence.build_path("design") + "#alert-routes"),
+            name=f"Route “{route.condition}”",
+            title=f"The route “{route.condition}” may get the wrong alerts",
+        )
 
 
 def _list_lost_alerts(evidence: Evidence) -> list[Alert]:

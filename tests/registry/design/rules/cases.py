@@ -1911,7 +1911,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "alert-route-misleading",
                 "monitoring.alert_routes[Error rate > 5% by pagerduty].condition",
                 "The route also gets 3 alerts of the error budget.",
-                "Tick its alerts.",
+                "Tick its alerts, or list them in its field “alerts”.",
             )
         ],
     ),
