@@ -243,12 +243,14 @@ def test_the_set_up_names_the_own_receivers_that_get_the_alerts(monitoring, cons
     monitoring.edit("alertmanager", add_routes)
     named = set(re.findall(r"own-\w+", console.read(SET_UP)))
     report("open", "staging")
+    wait_for(lambda: monitoring.notifications)
+    assert "own-pager" not in console.read(f"{ALERTS}?environment=staging")
     report("open")
-    wait_for(lambda: monitoring.list_teams() and monitoring.list_teams(environment="staging"))
+    wait_for(monitoring.list_teams)
     time.sleep(2)
     assert named == monitoring.list_teams() - {"checkout"} and len(named) == 3
     assert monitoring.list_teams(environment="staging") == {"checkout"}
-    assert "own-pager" in console.find().evidence and "own-pager" not in console.read(f"{ALERTS}?environment=staging")
+    assert "own-pager" in console.find().evidence
 
 
 def test_an_alert_for_nobody_is_not_routed_and_a_problem(monitoring, console, ann, sign):
