@@ -28,6 +28,7 @@ from registry.services.monitoring.promises.evidence import load_evidence
 from registry.services.monitoring.promises.listing import check_promises
 from tests.alerting.versions import SLUG, approve
 from tests.api.conftest import make_token_client
+from tests.api.live.promises import find_promise
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import parse
 from tests.console.marks import read_rows
@@ -74,14 +75,6 @@ def send(release, issue_service_token):
         return response.json()
 
     return send_report
-
-
-def find_promise(release, kind):
-    [evidence] = load_evidence(Integration.objects.all(), release.environment).values()
-    [promise] = [
-        promise for promise in check_promises(evidence.record, evidence, timezone.now()) if promise.kind == kind
-    ]
-    return promise.state, promise.evidence
 
 
 @pytest.mark.slow

@@ -15,7 +15,7 @@ from registry.services.gates import release_checks
 from registry.services.monitoring.promises import storing
 from registry.services.review import submitting
 from tests.api.conftest import make_token_client
-from tests.api.live.test_message_counts import find_promise
+from tests.api.live.promises import find_promise
 from tests.console.browsing import sign_in, text
 from tests.sample_data import build_document
 
