@@ -135,7 +135,7 @@ class Story:
     def report(self, calling_slug="", counters=None):
         """A service runs all the time, and a test of its own makes the calls."""
         for slug, place in self.places.items():
-            release = releases.get_in_force(self.integration, self.environments[slug]).number
+            release = self.integration.releases.filter(environment__slug=slug).latest("number").number
             breakers = {"payments-api": Breaker("open" if place.is_breaker_open else "closed", self.now)}
             send_report(slug, environment=slug, release=release, breakers=breakers)
             if slug == calling_slug:

@@ -13,7 +13,8 @@ from pathlib import Path
 import pytest
 
 from server.places import PROJECT
-from tests.support import durations, lanes
+from tests.support import lanes
+lazy from tests.support import durations  # pytest has to be the first to import its plugins
 
 TestsByLane = dict[str | None, list[str]]
 

@@ -34,6 +34,10 @@ def test_features_and_guarantees_cannot_leave_their_lane():
 
 
 def test_only_a_lane_above_its_budget_is_named():
-    seconds = {"quick": lane_check.BUDGETS_S["quick"], "gate": lane_check.BUDGETS_S["gate"] + 1, "sweeps": 9_999}
+    seconds: dict[str | None, float] = {
+        "quick": lane_check.BUDGETS_S["quick"],
+        "gate": lane_check.BUDGETS_S["gate"] + 1,
+        "sweeps": 9_999,
+    }
     [problem] = lane_check.find_exceeded_budgets(seconds)
     assert problem.startswith("The lane gate has ")

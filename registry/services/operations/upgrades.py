@@ -10,7 +10,7 @@ from registry.services.operations import upgrade_notices, upgrade_schedules
 def is_migrated() -> bool:
     """Whether all migrations are applied. This reads their names, and builds no models."""
     loader = MigrationLoader(connection)
-    return loader.graph.nodes.keys() <= loader.applied_migrations.keys()
+    return set(loader.graph.nodes) <= set(loader.applied_migrations)
 
 
 def finish() -> None:

@@ -17,7 +17,7 @@ print("httpx" in sys.modules)
 """
 
 
-def test_the_help_of_the_command_line_loads_no_http_client():
+def test_the_help_of_the_command_line_loads_no_http_client() -> None:
     environment = os.environ | {"PYTHONPATH": str(Path(integration_registry.__file__).parents[1])}
     output = subprocess.check_output([sys.executable, "-c", SHOW_HELP], env=environment, text=True)
     assert output.split() == ["False", "True"]

@@ -62,9 +62,13 @@ def observe(period, ends_after_s, **counts):
     ObservedReading.objects.update_or_create(**place, defaults={"read_at": timezone.now(), "reading": asdict(reading)})
 
 
+def get_release_number(period):
+    return period.integration.releases.filter(environment=period.environment).latest("number").number
+
+
 def report(period, after_s, calls, failures=0, *, name="a", release=None, **counts):
     """Report totals of a process in staging, so many seconds after the release."""
-    release = release or releases.get_in_force(period.integration, period.environment).number
+    release = release or get_release_number(period)
     counters = {"payments-api": Counters(calls, failures, **counts)}
     at = period.started_at + timedelta(seconds=after_s)
     send_report(name, at=at, environment="staging", release=release, counters=counters)
@@ -124,7 +128,7 @@ def test_the_last_calls_still_count_after_a_silence(period, monkeypatch, totals_
 
 
 def test_calls_around_a_release_belong_to_the_version_before(period):
-    earlier = releases.get_in_force(period.integration, period.environment).number - 1
+    earlier = get_release_number(period) - 1
     report(period, -10, 10, 10, release=earlier)
     report(period, 1, 30, 26)
     assert check_promotion(period).proof == "fails"
@@ -133,7 +137,7 @@ def test_calls_around_a_release_belong_to_the_version_before(period):
 
 
 def test_an_instance_that_is_behind_proves_nothing(period):
-    report(period, 5, 100, release=releases.get_in_force(period.integration, period.environment).number - 1)
+    report(period, 5, 100, release=get_release_number(period) - 1)
     assert check_promotion(period).proof == "not_proven"
 
 
@@ -147,9 +151,7 @@ def test_calls_that_only_work_with_an_override_prove_nothing(period, oncall):
 @pytest.mark.parametrize(("calls", "stops"), [(None, []), (0, ["observed_calls"]), (5, [])])
 def test_required_results_include_calls_if_they_are_measured(period, calls, stops):
     if calls is not None:
-        report(
-            period, -60, 10, name="b", release=releases.get_in_force(period.integration, period.environment).number - 1
-        )
+        report(period, -60, 10, name="b", release=get_release_number(period) - 1)
         report(period, 1, calls)
     checks = check_promotion(period, requires_results=True).checks
     assert [check.name for check in checks if check.state == "failed" and check.name.startswith("observed")] == stops
