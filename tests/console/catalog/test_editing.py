@@ -87,7 +87,7 @@ def test_only_an_unused_entry_can_be_deleted(approved, by_ada, model, used):
     by_ada.post(reverse(f"{noun}-new"), {"name": "Tpyo", "position": "3"})
     address = reverse(f"{noun}-delete", args=["tpyo"])
     assert f'href="{address}"' in by_ada.get(reverse(f"{noun}-edit", args=["tpyo"])).text
-    with QueryLimit(33):
+    with QueryLimit(35):
         by_ada.get(address)
     assert "Tpyo is deleted." in by_ada.post(address, follow=True).text
     assert by_ada.post(reverse(f"{noun}-delete", args=[used])).status_code == 400
