@@ -132,7 +132,8 @@ def load_calls(integration_id: int, start: datetime, end: datetime, step_seconds
     points_by_environment = defaultdict(list)
     for point in counted:
         if vars(point)["is_first"] and not point.source and point.starts_at >= start:
-            points_by_environment[point.environment_id].append(_build_zero_before(point))
+            # Any earlier point has no calls.
+            points_by_environment[point.environment_id] = [_build_zero_before(point)]
         points_by_environment[point.environment_id].append(point)
     return {environment_id: _subtract(points) for environment_id, points in points_by_environment.items()}
 

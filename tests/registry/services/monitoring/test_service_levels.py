@@ -102,3 +102,11 @@ def test_a_percentile_ends_at_the_slowest_known_call(
     [calls] = history.load_calls(approved.pk, now - timedelta(minutes=5), now).values()
     assert calls and calls.latency_ranges["p99_ms"] == p99
     assert 0.9 * ms < calls.percentiles["p99_ms"].likely <= ms
+
+
+def test_calls_are_read_that_began_after_a_sample_without_any(approved: Integration, catalog: Catalog) -> None:
+    now = timezone.now()
+    record_traffic(approved, catalog, now - timedelta(minutes=2), calls=0, failures=0, slow=0)
+    record_traffic(approved, catalog, now, calls=100, failures=5, slow=0)
+    [calls] = history.load_calls(approved.pk, now - timedelta(minutes=5), now).values()
+    assert calls and (calls.count, calls.failed) == (100, 5)
