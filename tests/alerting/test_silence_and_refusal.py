@@ -62,7 +62,7 @@ def test_missing_data_alerts_in_production_until_an_instance_reports(tmp_path):
     firing = {"3m": [], "4m": ["production"], "6m": []}
     assert_firing(tmp_path, [replace(subject, served=served)], values, firing, by="environment")
     assert_tools_accept(tmp_path)
-    assert (tmp_path / "alertmanager-routes.yml").read_text().count("IntegrationDataMissing") == 2
+    assert (tmp_path / "alertmanager-routes.yml").read_text().count("IntegrationDataMissing") == 3
 
 
 @pytest.mark.programs

@@ -32,4 +32,6 @@ def test_failed_resolved_report_is_sent_again(registry: Registry, connect: Conne
     wait_until(lambda: registry.resolved)
     registry.resolved_status = 200
     receive_redrive(integration, 18)
-    wait_until(lambda: {"integration": INTEGRATION, "attempts": [17, 18]} in registry.resolved, seconds=6)
+    wait_until(
+        lambda: {"integration": INTEGRATION, "attempts": [17, 18], "group": "billing"} in registry.resolved, seconds=6
+    )
