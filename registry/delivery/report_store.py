@@ -216,9 +216,10 @@ class Batch:
     ) -> VersionKey:
         """An SDK reports as soon as it has a new release, so the calls in that report are taken as earlier ones."""
         key = (place.integration_id, place.environment_id, contract)
+        has_called_url = contract not in reported.own_urls or not reported.own_urls[contract].differs
         if previous.reported_at and previous.release not in (None, reported.release):
-            return VersionKey(*key, previous.release, None, previous.reported_at)
-        return VersionKey(*key, reported.release, reported.content_hash, self.now)
+            return VersionKey(*key, previous.release, None, previous.reported_at, has_called_url)
+        return VersionKey(*key, reported.release, reported.content_hash, self.now, has_called_url)
 
     def _give_back(self, report: Report, key: LimitKey, last_use: Mapping[str, Any]) -> None:
         """Free the share of a limit that is no longer shared. The process won't name it in its last report."""

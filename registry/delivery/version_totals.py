@@ -18,15 +18,17 @@ class VersionKey(NamedTuple):
     content_hash: str | None
     """As the process reports it, so it may be empty. None if the calls may have been made with two releases."""
     called_at: datetime
+    has_called_url: bool
 
 
 _KEY = "integration_id, environment_id, contract, release_number, revision_number"
 _ADD = f"""
-    INSERT INTO registry_versionminute AS stored ({_KEY}, minute, called_at, {", ".join(MINUTE_COUNTERS)})
+    INSERT INTO registry_versionminute AS stored ({_KEY}, minute, called_at, has_called_url,
+        {", ".join(MINUTE_COUNTERS)})
     SELECT grown.integration_id, grown.environment_id, contract, coalesce(release.number, 0), coalesce(used.number, 0),
-        %(minute)s, max(called_at), {", ".join(f"sum({name})" for name in MINUTE_COUNTERS)}
+        %(minute)s, max(called_at), bool_or(has_called_url), {", ".join(f"sum({name})" for name in MINUTE_COUNTERS)}
     FROM json_to_recordset(%(rows)s::json) AS grown (integration_id bigint, environment_id bigint, contract text,
-        release_number bigint, content_hash text, called_at timestamptz,
+        release_number bigint, content_hash text, called_at timestamptz, has_called_url boolean,
         {", ".join(f"{name} bigint" for name in MINUTE_COUNTERS)})
     LEFT JOIN registry_release release ON (release.integration_id, release.environment_id, release.number)
         = (grown.integration_id, grown.environment_id, grown.release_number)
@@ -40,7 +42,8 @@ _ADD = f"""
     WHERE calls + rejected > 0 AND {IS_RELEASED}
     GROUP BY 1, 2, 3, 4, 5 ORDER BY 1, 2, 3, 4, 5
     ON CONFLICT ({_KEY}, minute) DO UPDATE SET
-        called_at = greatest(stored.called_at, EXCLUDED.called_at), {ADD_TO_MINUTE}
+        called_at = greatest(stored.called_at, EXCLUDED.called_at),
+        has_called_url = stored.has_called_url OR EXCLUDED.has_called_url, {ADD_TO_MINUTE}
 """  # noqa: S608
 
 

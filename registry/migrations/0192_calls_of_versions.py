@@ -9,7 +9,8 @@ KEY_COLUMNS = """
     environment_id bigint NOT NULL REFERENCES registry_environment DEFERRABLE INITIALLY DEFERRED,
     contract varchar(300) NOT NULL,
     release_number bigint NOT NULL CHECK (release_number >= 0),
-    revision_number integer NOT NULL CHECK (revision_number >= 0)"""
+    revision_number integer NOT NULL CHECK (revision_number >= 0),
+    has_called_url boolean NOT NULL"""
 KEY = "integration_id, environment_id, contract, release_number, revision_number"
 COUNTERS = "calls, failures, retries, rejected, timeouts, refused, not_found, declined, credential_failures"
 CREATE_TABLES = f"""
@@ -35,8 +36,8 @@ CREATE TABLE registry_versionminute ({KEY_COLUMNS},
     credential_failures bigint NOT NULL CHECK (credential_failures >= 0),
     CONSTRAINT version_minute_once UNIQUE ({KEY}, minute)
 );
-INSERT INTO registry_versionminute ({KEY}, minute, called_at, {COUNTERS})
-SELECT integration_id, environment_id, contract, 0, 0, minute, minute, {COUNTERS}
+INSERT INTO registry_versionminute ({KEY}, has_called_url, minute, called_at, {COUNTERS})
+SELECT integration_id, environment_id, contract, 0, 0, true, minute, minute, {COUNTERS}
 FROM registry_trafficminute WHERE calls + rejected > 0;
 """  # noqa: S608
 MODELS = [
@@ -47,6 +48,7 @@ MODELS = [
             ("contract", models.CharField(max_length=300)),
             ("release_number", models.PositiveBigIntegerField()),
             ("revision_number", models.PositiveIntegerField()),
+            ("has_called_url", models.BooleanField(default=False)),
             ("judged_until", models.DateTimeField(null=True)),
             ("found_at", models.DateTimeField()),
             ("works", models.BooleanField(null=True)),
@@ -87,6 +89,7 @@ MODELS = [
             ("contract", models.CharField(max_length=300)),
             ("release_number", models.PositiveBigIntegerField()),
             ("revision_number", models.PositiveIntegerField()),
+            ("has_called_url", models.BooleanField(default=False)),
             ("minute", models.DateTimeField()),
             ("called_at", models.DateTimeField()),
             ("calls", models.PositiveBigIntegerField()),

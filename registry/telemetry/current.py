@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 from enum import StrEnum
 from typing import Any
 
-from registry.design.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count, join_words
 
 from .expired_timeouts import Timeout, describe_timeouts
 from .summary import NEAR_TIMEOUT
@@ -202,7 +202,8 @@ class Reading:
             return Proof.FAILS
         if self.doubt or self.has_too_high_share or is_failing_share(self.refused or 0, self.calls):
             return Proof.NOT_PROVEN
-        return Proof.WORKS if self.succeeded else Proof.NOT_PROVEN
+        # Lookups may nearly always miss. If most requests are declined, something else is wrong.
+        return Proof.WORKS if self.succeeded > (self.declined or 0) else Proof.NOT_PROVEN
 
     @property
     def works(self) -> bool:
@@ -299,7 +300,12 @@ class Reading:
         if not self.is_known:
             return f"Not known for {self.contract} in {environment_name}. {self.reason}"
         day = "" if self.ends_at.date() == datetime.now(UTC).date() else f" on {self.ends_at:%-d %B}"
-        return f"{self.source}: {self.sentence} in {environment_name}{day} {self.period}. {self.reason}".strip()
+        text = f"{self.source}: {self.sentence} in {environment_name}{day} {self.period}."
+        counts = {"got 404": self.not_found, "were refused": self.refused, "were declined": self.declined}
+        others = [f"{count:,} {words}" for words, count in counts.items() if count]
+        if others and not self.lacks_successes and not self.is_refused:
+            text += f" {self.succeeded:,} succeeded, and {join_words(others)}."
+        return f"{text} {self.reason}".strip()
 
     def may_hide_outage(self, now_s: float) -> bool:
         """A job's metrics vanish whenever it ends, so that is only suspicious for a while."""

@@ -81,15 +81,30 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
     return reading
 
 
-def read_since_repair(minutes: Sequence[Minute], ends_s: float) -> Reading:
-    """Leave out earlier trouble, once so many calls had none that several would have had it at its rate."""
-    calm = list(takewhile(lambda minute: not minute.failed and not minute.refused, minutes))
-    if calm and len(calm) < len(minutes):
-        earlier = add_minutes(minutes[len(calm) :])
-        troubled_share = (earlier.failed + (earlier.refused or 0)) / earlier.attempted
-        if add_minutes(calm).succeeded * troubled_share >= MIN_EVIDENCE:
-            minutes = calm
+def read_since_change(minutes: Sequence[Minute], ends_s: float) -> Reading:
+    """Leave out the minutes before a repair or a break."""
+    minutes = _find_repaired(minutes) or _find_broken(minutes) or minutes
     return read_minutes(minutes, min(minutes[-1].starts_s, ends_s), ends_s)
+
+
+def _find_repaired(minutes: Sequence[Minute]) -> Sequence[Minute]:
+    """Return the newest minutes without trouble, if several of their calls would have had it at the earlier rate."""
+    calm = list(takewhile(lambda minute: not (minute.failed or minute.refused or minute.declined), minutes))
+    if not calm or len(calm) == len(minutes):
+        return ()
+    earlier = add_minutes(minutes[len(calm) :])
+    troubled_share = (earlier.failed + (earlier.refused or 0) + (earlier.declined or 0)) / earlier.attempted
+    return calm if add_minutes(calm).succeeded * troubled_share >= MIN_EVIDENCE else ()
+
+
+def _find_broken(minutes: Sequence[Minute]) -> Sequence[Minute]:
+    """Return the newest minutes without a success, if two calls failed, or several would have succeeded before."""
+    barren = list(takewhile(lambda minute: minute.succeeded <= 0, minutes))
+    if not barren or len(barren) == len(minutes):
+        return ()
+    latest, earlier = add_minutes(barren), add_minutes(minutes[len(barren) :])
+    expected_successes = latest.attempted * earlier.succeeded / earlier.attempted
+    return barren if latest.failed > 1 or expected_successes >= MIN_EVIDENCE else ()
 
 
 def _find_cause(minutes: Sequence[Minute]) -> str:

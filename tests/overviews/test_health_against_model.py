@@ -85,7 +85,7 @@ class Place:
             "all not found": "attention",
             "all declined": "attention",
         }
-        states |= dict.fromkeys(("2 of 3 fail", "half refused", "silent"), "unproven")
+        states |= dict.fromkeys(("2 of 3 fail", "half refused", "most declined", "silent"), "unproven")
         return states.get(self.traffic, "good")
 
     @property
@@ -105,9 +105,13 @@ class Place:
 
     @property
     def last_telling_state(self):
-        """The gate remembers what the last calls showed that showed anything."""
-        states = [Place(self.signed_percent, traffic).call_state for traffic in self.past_traffic]
-        return next((state for state in reversed(states) if state != "unproven"), "unproven")
+        """The gate remembers a failure until calls work. Unlike the pages, it takes two failures of three for one."""
+        remembered = "unproven"
+        for traffic in self.past_traffic:
+            state = "broken" if traffic == "2 of 3 fail" else Place(self.signed_percent, traffic).call_state
+            if state != "unproven" or remembered == "good":
+                remembered = state
+        return remembered
 
     def predict_gate(self, now):
         previous_hour = now.replace(minute=0, second=0) - timedelta(hours=1)

@@ -55,6 +55,8 @@ class Place:
             self.worked.add(self.version)
         elif traffic in FAILING:
             self.own_answers[self.version], self.failed_at = "fails", now
+        elif self.own_answers.get(self.version) == "works":
+            self.own_answers[self.version] = "not_proven"
 
     def replace_version(self, version, now):
         answer = self.judge_calls(self.version)
@@ -225,8 +227,7 @@ class Story:
         assert len(states) == len(answer["checks"])
         assert answer["can_release"] == ("failed" not in states.values())
         stops = {subject for subject in SUBJECTS if states.get(subject) == "failed"}
-        other_version = f"{self.places['production'].version} has trouble in Production."
-        warning_count = sum(warning.startswith(other_version) for warning in answer["warnings"])
+        warning_count = sum(warning.startswith("Trouble in Production.") for warning in answer["warnings"])
         assert ("observed_calls" in states) == (answer["proof"] == "not_proven")
         assert states.get("observed_errors") != "passed" or answer["proof"] != "not_proven"
         return answer["proof"], stops, warning_count

@@ -18,6 +18,8 @@ class CallsOfVersion(models.Model):
     """0 if the caller names none."""
     revision_number = models.PositiveIntegerField()
     """0 unless all of them were made with that version's values. An override or a release in between rules that out."""
+    has_called_url = models.BooleanField(default=False)
+    """False if all callers have reported that they call another URL than the signed one."""
 
     class Meta:
         abstract = True
@@ -51,7 +53,7 @@ class CallResult(CallsOfVersion):
     found_at = models.DateTimeField()
     """When the calls of `reading` were reported, or when its telemetry was last the current reading."""
     works = models.BooleanField(null=True)
-    """Null while there were only calls that show neither."""
+    """Null if the last calls show neither, and none has failed since they worked."""
     has_worked = models.BooleanField(default=False)
     reading = models.JSONField(default=dict)
     """The `registry.telemetry.current.Reading` that showed it."""

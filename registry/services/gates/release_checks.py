@@ -95,8 +95,8 @@ def _judge_health(plan: Plan, revision: Revision, *, requires_results: bool) -> 
     if proof == Proof.NOT_PROVEN:
         is_required = requires_results and previous is not None and previous.is_measured
         checks = [_check_unproven(revision, is_required=is_required), *checks, *target.trouble]
-    elif served := plan.before.revision:
-        warnings = [f"{served.version} has trouble in {plan.environment.name}. {own.text}" for own in target.trouble]
+    else:
+        warnings = [f"Trouble in {plan.environment.name}. {own.text}" for own in target.trouble]
     # Programs look a check up by its name, so each name is there once.
     checks_by_name = defaultdict(list)
     for check in checks:
@@ -111,7 +111,7 @@ def _judge_place(plan: Plan, current: EnvironmentState, revision: Revision, *, r
     period = LivePeriod.objects.filter(revision=revision, environment=environment).order_by("pk").last()
     live_since = period.started_at if period and not period.ended_at else None
     health = check_health(integration, current, situation, live_since=live_since, requires_results=requires_results)
-    own_calls = calls.check_version(revision, period)
+    own_calls = calls.check_version(revision, period, plan.before.revision)
     checks = [own_calls] if own_calls else []
     works = own_calls.state == "passed" if own_calls else bool(live_since and health.has_evidence)
     if live_since:
@@ -124,7 +124,7 @@ def _judge_place(plan: Plan, current: EnvironmentState, revision: Revision, *, r
         checks += health.doubts
     else:
         trouble = [check for check in (*health.checks, *health.doubts) if check.state == "failed"]
-        trouble += calls.check_last_failures()
+        trouble += calls.check_last_failures(current.revision)
         text = f"{revision.version} is not live in {environment.name}."
         checks += [Check(check.name, "not_checked", text, applies=False) for check in health.checks]
     return Place(proof, checks, trouble, is_measured=own_calls is not None)

@@ -15,14 +15,14 @@ from registry.models.monitoring.health_points import round_down
 from registry.models.monitoring.version_calls import KEY, CallResult, CallsOfVersion, VersionMinute
 from registry.services.monitoring.observations.rows import upsert
 from registry.telemetry.current import SDK, WINDOW_S, Proof, Reading
-from registry.telemetry.reported import Minute, read_since_repair
+from registry.telemetry.reported import Minute, read_since_change
 
 WINDOW = timedelta(seconds=WINDOW_S)
 COMPLETE_AFTER = timedelta(seconds=70)
 """From the start of a minute until no more reports are added to it."""
 NEVER = datetime.fromtimestamp(0, UTC)
 _KEY_COLUMNS = ("integration_id", "environment_id", *KEY[2:])
-_COLUMNS = (*_KEY_COLUMNS, "judged_until", "found_at", "works", "has_worked", "reading")
+_COLUMNS = (*_KEY_COLUMNS, "judged_until", "found_at", "works", "has_worked", "has_called_url", "reading")
 Key = tuple[int, int, str, int, int]
 ReadingsByIntegration = dict[int, list[Reading]]
 
@@ -102,6 +102,7 @@ def _advance(
         _add_minutes(results[key], own_minutes)
     for key, reading in observed.items():
         _add_reading(results[key], reading, timezone.now())
+        results[key].has_called_url = True
     return [results[key] for key in sorted(results)]
 
 
@@ -115,9 +116,10 @@ def _add_minutes(result: CallResult, minutes: list[VersionMinute]) -> None:
         window = [
             _count(minute) for minute in reversed(minutes) if last.minute - WINDOW <= minute.minute <= last.minute
         ]
-        reading = read_since_repair(window, last.called_at.timestamp())
+        reading = read_since_change(window, last.called_at.timestamp())
         _add_reading(result, replace(reading, signed_percent=signed_percent), last.called_at)
         result.judged_until = last.minute
+        result.has_called_url |= last.has_called_url
 
 
 def _count(minute: VersionMinute) -> Minute:
@@ -136,11 +138,13 @@ def _load_signed_percent(result: CallResult) -> float | None:
 
 
 def _add_reading(result: CallResult, reading: Reading, found_at: datetime) -> None:
-    """Pages need three failures to show a problem. A release has often only had a short test, so one is enough."""
-    proof = Proof.FAILS if 0 < reading.calls == reading.failed else reading.proof
-    if found_at < result.found_at or (proof == Proof.NOT_PROVEN and result.works is not None):
+    """Pages need three failures to show a problem. A release has often only had a short test, so most calls do.
+
+    Calls that show neither end a proof, but not a failure.
+    """
+    proof = Proof.FAILS if 2 * reading.failed > reading.calls else reading.proof
+    if found_at < result.found_at or (proof == Proof.NOT_PROVEN and result.works is False):
         return
     result.reading, result.found_at = reading.serialize(), found_at
-    if proof != Proof.NOT_PROVEN:
-        result.works = proof == Proof.WORKS
-        result.has_worked |= result.works
+    result.works = None if proof == Proof.NOT_PROVEN else proof == Proof.WORKS
+    result.has_worked |= proof == Proof.WORKS

@@ -105,7 +105,7 @@ def test_an_outage_only_warns_if_the_next_version_is_seen_to_work(approved, ann,
     code, output, errors = ask("can-release", SLUG, "--to", "production")
     page = text(sign_in(zoe).get(f"/integrations/{SLUG}/live/release/?environment=production"))
 
-    warning = "1.0 has trouble in Production. SDK reports: 80 % of 100 calls failed in Production"
+    warning = "Trouble in Production. SDK reports: 80 % of 100 calls failed in Production"
     doubt = "Nothing shows yet that 1.1 works"
     assert code == (0 if works_in_staging else 1)
     assert (warning in errors, warning in page) == (works_in_staging, works_in_staging)

@@ -132,6 +132,7 @@ def _print_answer(answer: Answer, args: argparse.Namespace) -> int:
     for warning in answer.warnings:
         print(f"warning: {warning}", file=sys.stderr)
     if answer.proof:
-        print(f"{answer.version} {PROOFS[answer.proof]}.")
+        is_stopped = answer.proof == "works" and not answer.is_possible
+        print(f"{answer.version} {PROOFS[answer.proof]}{', but another check has failed' if is_stopped else ''}.")
     print("yes" if answer.is_possible else "no")
     return 0 if answer.is_possible else 1

@@ -7,6 +7,7 @@ import pytest
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.delivery.reports import OwnUrl
 from registry.models import Environment, Integration, LivePeriod, VersionMinute
 from registry.models.monitoring.health import ObservedReading
 from registry.models.monitoring.messages import MessageHour
@@ -114,8 +115,19 @@ def test_calls_without_a_success_stop_the_promotion(period, counts, words):
         ({0: (15, 15), 2: (30, 15)}, "works"),
         ({0: (100, 20), 2: (102, 20)}, "fails"),
         ({2: (15, 0), 9: (30, 15)}, "fails"),
+        ({0: (2, 0), 2: (4, 2)}, "fails"),
+        ({0: (2, 0), 2: (3, 1)}, "not_proven"),
+        ({0: (5, 4)}, "fails"),
     ],
-    ids=["two calls failed", "repaired", "two successes by chance", "broke later"],
+    ids=[
+        "two calls failed",
+        "repaired",
+        "two successes by chance",
+        "broke later",
+        "a second test failed",
+        "one call failed later",
+        "most failed",
+    ],
 )
 def test_the_last_calls_still_count_after_a_silence(period, monkeypatch, totals_by_minute, proof):
     for minute, totals in totals_by_minute.items():
@@ -125,6 +137,59 @@ def test_the_last_calls_still_count_after_a_silence(period, monkeypatch, totals_
     call_results.remember()
     assert not VersionMinute.objects.exists()
     assert check_promotion(period).proof == proof
+
+
+@pytest.mark.parametrize(
+    ("first", "totals", "proof", "words"),
+    [
+        ((0, 0), Counters(30, succeeded=1), "not_proven", "1 succeeded, and 29 were declined."),
+        ((0, 0), Counters(30, succeeded=6, not_found=24), "works", "6 succeeded, and 24 got 404."),
+        ((2, 0), Counters(8, succeeded=2, not_found=6), "fails", "6 of 6 calls got 404"),
+        ((10, 8), Counters(16, succeeded=2, not_found=14), "works", "2 succeeded, and 14 got 404."),
+    ],
+    ids=["mostly declined", "lookups miss", "lost its route", "lookups miss by chance"],
+)
+def test_few_successes_only_prove_lookups(period, first, totals, proof, words):
+    report(period, 0, first[0], not_found=first[1], succeeded=first[0] - first[1])
+    report(period, 120, totals.calls, not_found=totals.not_found, succeeded=totals.succeeded)
+    verdict = check_promotion(period)
+    assert verdict.proof == proof
+    assert words in next(check.text for check in verdict.checks if check.name == "observed_errors")
+
+
+def move_provider(document):
+    document["contracts"][0]["base_urls"][1]["url"] += "/moved"
+
+
+def add_contract(document):
+    document["contracts"].append(document["contracts"][0] | {"name": "refunds-api"})
+
+
+@pytest.mark.parametrize(
+    ("change", "differs", "proof"),
+    [
+        (fix_typo, True, "works"),
+        (move_provider, False, "works"),
+        (move_provider, True, "not_proven"),
+        (add_contract, False, "not_proven"),
+    ],
+)
+def test_a_new_url_is_only_proven_by_calls_that_go_there(period, ann, sign, change, differs, proof):
+    Pipeline(ann, sign, ann).approve(change)
+    period = LivePeriod.objects.now("staging").get()
+    calls = {"counters": {"payments-api": Counters(5)}, "own_urls": {"payments-api": OwnUrl(None, differs)}}
+    send_report(environment="staging", release=get_release_number(period), **calls)
+    assert check_promotion(period).proof == proof
+
+
+def test_a_rollback_is_not_blamed_for_the_calls_before_it(period, zoe):
+    integration, production = period.integration, Environment.objects.get(slug="production")
+    report(period, 0, 5)
+    release = releases.promote(integration, production, by=zoe)
+    send_report(release=release.number, counters={"payments-api": Counters(30, 30)})
+    releases.roll_back(integration.releases.get(environment=production, number=1), by=zoe, reason="Too slow")
+    [warning] = check_promotion(period).warnings
+    assert "1.0" not in warning and warning.endswith("That version has been replaced.")
 
 
 def test_calls_around_a_release_belong_to_the_version_before(period):
