@@ -174,7 +174,7 @@ def test_the_python_sdk_has_no_import_circle():
     assert order.index("integration_registry.integration") < order.index("integration_registry.registry")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_only_monitoring_names_the_tables_of_calls():
     models = "ProcessTotal|Traffic(Minute|Day|Total|Snapshot)|Observed(Pair|Day|Reading)|Measurement|HealthPoint"
     models += "|VersionMinute"

@@ -46,6 +46,7 @@ def letter(source: DeadLetterSource) -> DeadLetter:
     return letters.create_letter(source, identity="1", position="1", wire_id="evt-1")
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(
     ("farthest", "extensions"), [*((step, []) for step in states.STEPS), ("approved", [letter, source])]
 )

@@ -50,7 +50,7 @@ def poll(server, *reports, uptime=timedelta(days=1)):
     )
 
 
-@pytest.mark.long("monitoring")
+@pytest.mark.slow
 def test_an_unconfirmed_alert_can_be_closed_until_it_is_heard_again(approved, oncall, ann):
     report = build_report()
     alerts.receive([report], by=oncall)
@@ -72,7 +72,7 @@ def test_an_alert_that_alertmanager_confirms_is_not_closed(server, oncall):
         alerts.close(Alert.objects.get(), by=oncall)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_restart_of_alertmanager_ends_no_alert(server):
     poll(server, build_report())
     poll(server, uptime=timedelta())

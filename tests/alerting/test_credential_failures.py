@@ -83,6 +83,7 @@ def test_the_outage_names_the_credentials_and_not_the_provider(report, oncall):
     assert "No credentials" in map_page and PROVIDER not in map_page
 
 
+@pytest.mark.long("monitoring")
 def test_only_the_callers_team_hears_of_it_and_of_its_end(report, cora, paul):
     report(calls=100, failures=100, credential_failures=100)
     for _ in range(18):
@@ -106,6 +107,7 @@ def test_a_provider_that_returns_without_its_route_has_not_recovered(report, cor
     assert [notice.kind for notice in list_notices(cora)] == ["contract.broken", "contract.recovered"]
 
 
+@pytest.mark.long("monitoring")
 def test_it_is_not_merged_with_another_caller_of_the_provider(report, ann, sign, oncall, paul):
     other = integrations.create(name="Refunds", slug="refunds", document=sample_data.build_document(), by=ann)
     states.approve(states.submit(other.revisions.get(), by=ann), sign)
@@ -133,6 +135,7 @@ def test_a_mix_names_the_provider_only_if_the_sent_calls_fail_too(report, oncall
     assert [sentence for sentence in sentences if sentence not in page] == []
 
 
+@pytest.mark.long("monitoring")
 def test_the_latest_failures_decide(report, oncall):
     browser = sign_in(oncall)
     report(calls=100, failures=100)
@@ -142,6 +145,7 @@ def test_the_latest_failures_decide(report, oncall):
     assert PROVIDER in text(browser.get("/problems/"))
 
 
+@pytest.mark.long("monitoring")
 def test_a_counter_that_was_left_out_catches_up_once(report, oncall):
     report(calls=100, failures=100, credential_failures=100, omits_counter=True)
     report()
@@ -151,12 +155,13 @@ def test_a_counter_that_was_left_out_catches_up_once(report, oncall):
     assert CREDENTIALS in text(sign_in(oncall).get("/problems/"))
 
 
+@pytest.mark.long("monitoring")
 def test_an_unsent_call_is_no_attempt(report):
     report(calls=100, failures=100, credential_failures=100)
     assert TrafficTotal.objects.values_list("failures", "attempts", "failed_attempts").get() == (100, 0, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_the_python_sdk_reports_a_dead_token_endpoint(transactional_db, live_server, approved, production, ada, oncall):
     def fetch_token():
         raise ConnectionError("The token endpoint is down.")

@@ -9,7 +9,7 @@ from tests.alerting.versions import Design
 from tests.console.browsing import sign_in, text
 from tests.console.marks import select
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 
 LAG_ROUTE = {"condition": "Consumer lag", "channel": "slack", "target": "#shop"}
 

@@ -74,6 +74,7 @@ def list_receivers(file, **labels):
     return sorted(name for name in names if name != UNROUTED)
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     "load", [merge_by_hand, merge_with_command, merge_behind_proxy, merge_like_released_command, extend_whole_file]
 )

@@ -215,7 +215,7 @@ def test_every_page_and_the_api_give_the_same_answer(signed, ann, ada, settings)
         assert browser.get(entry["next_step_url"]).status_code == 200
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_an_environment_is_judged_by_the_version_that_it_serves(approved, production, catalog, ann, sign):
     versions.require_promotion()
     versions.approve(Design().build_document() | {"sla": {"latency_p99_ms": 300}}, ann, sign)

@@ -25,7 +25,7 @@ def report(approved, monkeypatch):
     return send
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_refused_calls_are_a_problem_until_calls_pass_again(report, approved, production, oncall, client):
     browser = sign_in(oncall)
     report(100, 2)

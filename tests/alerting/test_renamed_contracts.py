@@ -64,7 +64,7 @@ def test_only_the_new_name_can_have_too_few_calls(rename, client, tmp_path):
     tools.assert_firing(tmp_path, [subject], values, {"5m": [], "13m": ["payments-v2"]}, by="contract")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("idle_for", "has_breaker", "has_totals"),
     [(timedelta(minutes=1), True, True), (timedelta(hours=1), False, True), (timedelta(days=8), False, False)],

@@ -31,6 +31,7 @@ def is_signed(request, approved, topic, production, ann):
     return request.param == "signed"
 
 
+@pytest.mark.long("monitoring")
 def test_only_the_signed_queue_meets_the_promise(is_signed, production):
     [evidence] = load_evidence(Integration.objects.all(), production).values()
     promises = check_promises(evidence.record, evidence, timezone.now())

@@ -88,6 +88,7 @@ def judge(condition):
     return "alert-route-misleading" not in {error.code for error in errors}, routed
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("seed", range(3))
 def test_an_accepted_route_gets_what_its_words_mean(seed):
     draw = random.Random(seed)

@@ -35,6 +35,7 @@ def draw_route(draw, depth):
     return route | {"routes": [draw_route(draw, depth - 1) for _ in range(draw.randint(0, depth))]}
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_generated_trees_give_the_receivers_of_alertmanager(tmp_path):
     find_program("amtool")

@@ -38,6 +38,7 @@ def ask_amtool(folder, labels):
     return subprocess.check_output(command, cwd=folder, text=True).strip()
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 @pytest.mark.parametrize("seed", range(6))
 def test_an_outage_reaches_the_teams_of_the_served_versions(tmp_path, seed):
@@ -81,7 +82,7 @@ def test_an_outage_reaches_the_teams_of_the_served_versions(tmp_path, seed):
         )
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_production_keeps_its_route_until_a_promotion_and_regains_it_with_a_rollback(approved, ann, zoe, sign):
     def get_production_route():
         return yaml.safe_load(render("alertmanager"))["route"]["routes"][-3]
@@ -98,7 +99,7 @@ def test_production_keeps_its_route_until_a_promotion_and_regains_it_with_a_roll
     assert get_production_route() == first_route
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_service_levels_are_those_of_one_environment(approved, catalog, ann, sign):
     versions.require_promotion()
     document = Design().build_document()

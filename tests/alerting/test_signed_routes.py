@@ -16,7 +16,7 @@ from tests.alerting.versions import BREAKER, ERRORS, SLUG, Design
 from tests.console.browsing import sign_in, text
 from tests.console.marks import select
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 
 WORDS = "Anything except errors"
 

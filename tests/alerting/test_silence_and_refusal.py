@@ -54,6 +54,7 @@ def test_each_firing_alert_outlasts_an_outage_of_the_registry(tmp_path, registry
     assert_firing(tmp_path, [subject], values, {f"{minute}m": names for minute in range(9, 42)} | {"45m": []})
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.programs
 def test_missing_data_alerts_in_production_until_an_instance_reports(tmp_path):
     subject = build_subject(monitoring={"metrics": [MISSING, REFUSED], "alert_routes": [EVERYTHING]})

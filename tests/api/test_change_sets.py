@@ -17,7 +17,7 @@ JSON = "application/json"
 SETS = "/api/v1/change-sets"
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_a_set_is_previewed_corrected_submitted_and_rolled_back(approved, client_for, ann, cora, paul, ivy, zoe):
     client = client_for(ann)
     created = client.post(SETS, {"provider": "payment-service", "values": {steps.URL: "nonsense"}}, JSON)
@@ -39,7 +39,7 @@ def test_a_set_is_previewed_corrected_submitted_and_rolled_back(approved, client
     assert [row["title"] for row in client.get(SETS).json()["items"]] == ["Move"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_record_that_undoes_a_rollback_has_to_be_named(approved, catalog, client_for, ann, zoe, sign):
     staging = catalog.environments["staging"]
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
@@ -79,7 +79,7 @@ def test_wrong_values_are_refused_with_a_reason(approved, client_for, ann, value
         assert response.status_code in (400, 422)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_plan_names_every_refusal_of_apply(catalog, client_for, ann, ada, zoe):
     files = {}
     for slug in "abcd":

@@ -81,7 +81,7 @@ def test_every_operation_has_a_description_and_auth_errors() -> None:
                 assert {"401", "403"} <= set(operation["responses"]), (method, path)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_record_json_schema_accepts_valid_and_rejects_invalid_records(client: Client) -> None:
     response = client.get("/api/schemas/design-record.json")
     schema = json.loads(response.content)

@@ -63,6 +63,7 @@ def test_a_producer_that_is_spelled_as_a_party_is_that_system(written, producer)
     assert importers.read(design, "design.md").document["topics"][0]["producer"] == producer
 
 
+@pytest.mark.long("sweeps")
 def test_an_asyncapi_file_whose_title_gives_no_slug_is_imported(catalog, ann):
     description = json.loads(read_sample("orders.asyncapi2.json"))
     description["info"]["title"] = "注文管理"

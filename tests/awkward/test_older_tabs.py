@@ -216,6 +216,7 @@ def test_an_older_tab_undoes_nothing(visitor, urls, field_count):
     assert {tab.name for tab in tabs} >= {"source-settings", "synthetic-check", *NO_EDITS}
 
 
+@pytest.mark.long("sweeps")
 def test_a_view_that_fills_in_a_form_uses_the_guard():
     """This also finds the forms of rows that the demo lacks."""
     unguarded = set()

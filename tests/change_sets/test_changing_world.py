@@ -32,6 +32,7 @@ def waiting_signatures(ann, zoe, monkeypatch):
     return SignOff.objects.filter(person=zoe, review__state="open")
 
 
+@pytest.mark.long("review")
 def test_a_leavers_steps_do_not_run(waiting_signatures, zoe):
     Person.objects.filter(pk=zoe.pk).update(is_active=False)
     steps.work()
@@ -46,6 +47,7 @@ def test_the_steps_of_a_revoked_token_do_not_run(waiting_signatures, zoe):
     assert (list_refusals(), waiting_signatures.count()) == ({"The token of this request was revoked."}, 0)
 
 
+@pytest.mark.long("review")
 def test_a_waiting_signature_expires(waiting_signatures, monkeypatch):
     read_clock = time.time
     monkeypatch.setattr(time, "time", lambda: read_clock() + 25 * 3_600)
@@ -53,6 +55,7 @@ def test_a_waiting_signature_expires(waiting_signatures, monkeypatch):
     assert (list_refusals(), waiting_signatures.count()) == ({"The request has expired. Send it again."}, 0)
 
 
+@pytest.mark.long("review")
 def test_a_record_that_was_approved_since_the_preview_is_not_submitted(ann, sign):
     start(ann)
     sign(steps.submit_alone(steps.edit("refunds", reword, ann), ann))

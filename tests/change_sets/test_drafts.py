@@ -48,6 +48,7 @@ def test_each_signer_confirms_once_and_no_first_version_is_ticked(ann, cora, pau
     assert sorted(Integration.objects.exclude(in_force=None).values_list("slug", flat=True)) == ["one", "two"]
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("mode", ReviewMode.values)
 def test_a_set_asks_for_what_a_single_submission_asks_for(ann, mode):
     Organisation.objects.update_or_create(pk=1, defaults={"review_mode": mode})
@@ -61,6 +62,7 @@ def test_a_set_asks_for_what_a_single_submission_asks_for(ann, mode):
     assert in_set.is_open == (mode != ReviewMode.ALONE)
 
 
+@pytest.mark.long("review")
 def test_what_cannot_be_submitted_is_left_out_with_its_reason(approved, ann):
     document = sample_data.build_document()
     del document["contracts"][0]["consumer"]
@@ -77,6 +79,7 @@ def test_what_cannot_be_submitted_is_left_out_with_its_reason(approved, ann):
     assert "New set for the remaining 2" in text(page)
 
 
+@pytest.mark.long("review")
 def test_one_justification_serves_the_same_warning_in_all_drafts(ann, zoe):
     rule = {"each": "contracts", "require": {"policy.retry.max_retries": {"max": 1}}, "severity": "warning"}
     HouseRule.objects.create(slug="few-retries", definition=rule)
@@ -92,6 +95,7 @@ def test_one_justification_serves_the_same_warning_in_all_drafts(ann, zoe):
     assert "Justification: “Measured”" in text(open_page(zoe))
 
 
+@pytest.mark.long("review")
 def test_a_draft_that_is_edited_after_the_preview_is_not_signed(ann):
     draft = add_draft("one", ann)
     add_draft("two", ann)
@@ -104,6 +108,7 @@ def test_a_draft_that_is_edited_after_the_preview_is_not_signed(ann):
     assert "1 draft is ready" in text(post(ann, "remaining/", {}))
 
 
+@pytest.mark.long("review")
 def test_a_draft_that_is_submitted_alone_after_the_preview_keeps_its_review(ann):
     draft = add_draft("one", ann)
     add_draft("two", ann)
@@ -114,6 +119,7 @@ def test_a_draft_that_is_submitted_alone_after_the_preview_keeps_its_review(ann)
     assert Review.objects.open().count() == 2
 
 
+@pytest.mark.long("review")
 def test_a_later_version_shows_its_changes_and_keeps_its_note(approved, ann):
     draft = steps.edit(approved.slug, move_url, ann)
     Revision.objects.filter(pk=draft.pk).update(change_note="From the first round.")
@@ -122,6 +128,7 @@ def test_a_later_version_shows_its_changes_and_keeps_its_note(approved, ann):
     assert Review.objects.open().get().change_note.endswith("It moves.\n\nFrom the first round.")
 
 
+@pytest.mark.long("review")
 def test_all_results_are_the_drafts_and_those_of_others_are_not_ticked(approved, ann):
     add_draft("mine", ann)
     add_draft("theirs", sample_data.create_person("bo", "Bo Berg", group="lead-architects"))
@@ -132,6 +139,7 @@ def test_all_results_are_the_drafts_and_those_of_others_are_not_ticked(approved,
     assert Review.objects.open().get().integration.slug == "mine"
 
 
+@pytest.mark.long("review")
 def test_a_record_with_files_is_submitted_but_signed_singly(ann, zoe):
     attachments.attach(add_draft("pictured", ann), {"notes.txt": b"Notes"}, by=ann)
     add_draft("plain", ann)
@@ -141,6 +149,7 @@ def test_a_record_with_files_is_submitted_but_signed_singly(ann, zoe):
     assert len(list_boxes(open_page(zoe), only_ticked=False)) == 1
 
 
+@pytest.mark.long("review")
 def test_blanks_are_filled_for_all_drafts_and_replace_nothing(ann, ada):
     use_checklist()
     entries.save_system(slug="archive", name="Archive", by=ada)

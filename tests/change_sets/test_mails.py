@@ -48,6 +48,7 @@ def test_a_burst_becomes_one_mail_with_the_requests_first(approved, open_review,
     assert receive(cora, days=2) == []
 
 
+@pytest.mark.long("review")
 def test_an_endless_burst_is_sent_after_five_minutes(open_review, cora):
     mails = []
     for _ in range(20):
@@ -56,6 +57,7 @@ def test_an_endless_burst_is_sent_after_five_minutes(open_review, cora):
     assert len(mails) == 1
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("choice", "mail_count"), [("at_once", 1), ("daily", 2), ("never", 1)])
 def test_each_person_chooses_when_news_comes(approved, open_review, ann, cora, choice, mail_count):
     edit(sign_in(cora), "/account/mail/", {"wants_mail": "on", "news_mail": choice}, page="/account/")

@@ -68,6 +68,7 @@ def test_an_own_value_is_unticked_until_a_person_decides(ann, zoe, approve):
     assert len(list_boxes(open_page(zoe, "?ticks=all"))) == 3
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("named", "state"), [({}, "left_out"), ({"integrations": ["refunds"]}, "open")])
 def test_a_program_only_replaces_an_own_value_if_it_names_the_record(ann, approve, named, state):
     approve("refunds", set_read(900))
@@ -200,6 +201,7 @@ def test_a_value_is_shown_once_beside_a_change_without_a_cell(ann):
     assert (page.count("Read timeout"), page.count("› Purpose")) == (3, 3)
 
 
+@pytest.mark.long("review")
 def test_a_time_without_a_clear_unit_is_refused(ann):
     copy(set_read(1_500), ann)
     cell = min(list_cells(ann))

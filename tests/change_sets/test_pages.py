@@ -33,7 +33,7 @@ from tests.queries import QueryLimit
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("three_records")]
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_each_signer_gets_one_task_and_one_mail(ann, cora, paul, ivy, zoe):
     start(ann)
     assert open_page(zoe).status_code == 404
@@ -174,7 +174,7 @@ def test_equal_warnings_take_one_justification_and_violators_one_value(ann, cora
     assert "3 records are ready" in text(send_preview(ann, "check/", column="2"))
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_a_withdrawn_set_can_be_made_again(ann, zoe):
     start(ann)
     send_preview(ann, chosen=list_boxes(open_page(ann))[:1])
@@ -190,6 +190,7 @@ def test_a_withdrawn_set_can_be_made_again(ann, zoe):
         client.get(url)
 
 
+@pytest.mark.long("review")
 def test_too_many_records_are_refused_at_once(ann):
     sample_data.create_integrations(starting.MAX_RECORDS, by=ann, slug=seq("r"))
     steps.edit("refunds", move_url, ann)

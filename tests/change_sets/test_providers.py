@@ -58,7 +58,7 @@ def create(person, **typed):
     )
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_the_team_sees_a_disagreement_and_proposes_a_set(shop, ann, cora, paul, ivy, zoe, mallory):
     page = text(sign_in(paul).get(PAGE))
     assert "in 2 live records" in page and "Production URL The records disagree" in page
@@ -106,6 +106,7 @@ def test_each_team_is_told_of_a_deprecation_once(three_records, shop, mia, ann, 
     assert "3 records left" in text(sign_in(paul).get(PAGE))
 
 
+@pytest.mark.long("review")
 def test_the_next_consumer_gets_only_what_is_the_providers(shop, ann):
     page = create(ann, operations=[f"{API} GET /cards/{{}}"])
     assert "disagree about: Production URL" in text(page)

@@ -12,7 +12,7 @@ from tests.change_sets.chosen_drafts import add_draft, choose
 from tests.change_sets.steps import open_page, send_preview
 from tests.console.browsing import sign_in
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("catalog")]
+pytestmark = [pytest.mark.usefixtures("catalog"), pytest.mark.long("review")]
 
 
 def submit_two(author):

@@ -78,7 +78,7 @@ def test_a_silent_cut_is_recognized(source):
     assert find_silent_cuts(ast.parse(source))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_code_that_cuts_a_list_looks_at_the_rest():
     modules = iter_modules(
         "console",

@@ -111,7 +111,7 @@ def test_the_access_mode_is_a_section_of_people_and_teams(ann: Person) -> None:
     assert sign_in(ann).get("/access/")["Location"] == "/people/#access"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_palette_leads_to_sections_that_exist(db: None) -> None:
     client = sign_in(company.set_up("operator")[0])
     for page in navigation.OTHER_PAGES:

@@ -12,6 +12,7 @@ from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, p
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.long("authoring")
 def test_the_margin_names_an_environment_that_is_behind_once_and_marks_only_the_edit(approved, ann, sign, catalog):
     def change_policy(document):
         policy = document["contracts"][0]["policy"]

@@ -56,6 +56,7 @@ def run(transactional_db, live_server, approved, ada, tmp_path):
     return run_script
 
 
+@pytest.mark.long("authoring")
 def test_files_are_imported_and_exported(run, tmp_path):
     find_program("jq")
     (tmp_path / "Slots.doc").write_text(CONFLUENCE_EXPORT)
@@ -78,10 +79,12 @@ def test_a_draft_is_read_and_written(run, approved, ann, tmp_path):
     assert "payments-api" in run(re.sub('(?<=If-Match: )".+"', etag, write))
 
 
+@pytest.mark.long("authoring")
 def test_one_value_is_changed(run):
     assert json.loads(run(CALLS["value"].script))["contracts"][0]["policy"]["timeouts"]["connect_ms"] == 450
 
 
+@pytest.mark.long("authoring")
 def test_lists_are_changed(run, issue_service_token):
     token, _ = issue_service_token("order-service", "production")
     output = run(CALLS["lists"].script.replace("/7/", f"/{token.pk}/"))
@@ -107,6 +110,7 @@ def test_a_service_reads_its_settings_and_reports(run, issue_service_token, tmp_
     assert json.loads(answer) == json.loads(CALLS["report"].text.splitlines()[-1])
 
 
+@pytest.mark.long("authoring")
 def test_a_job_reports_its_file(run, catalog, ann, ada, sign):
     contract = build_contract("file", "order-service", "payment-service")
     contract["definition"] |= {"file_pattern": "settlement-{date}.csv", "file_format": "csv"}

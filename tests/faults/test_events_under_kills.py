@@ -48,6 +48,7 @@ def test_sdk_applies_every_event_once_under_kills(errand: ConsumerConfig) -> Non
     assert effects == {f"evt-{number}": 1 for number in range(EVENTS)}
 
 
+@pytest.mark.long("kills")
 def test_template_recipe_duplicates_effects_under_kills(errand: ConsumerConfig) -> None:
     effects = count_effects_under_kills(replace(errand, recipe="template"))
     print(f"{sum(count > 1 for count in effects.values())} of {EVENTS} events took effect more than once.")

@@ -51,6 +51,7 @@ def test_thirty_rows_and_ten_pages_are_an_inventory_in_five_screens(ann):
         assert {hit.system for hit in hits} == find_dependents(rows, system)[1]
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("url", ["/landscape/import/", "/integrations/new/"])
 def test_one_page_follows_its_sheet_also_if_no_row_is_new(ann, url):
     import_sheet(SHEET, ann)
@@ -77,6 +78,7 @@ def test_a_row_that_has_ended_is_no_plan(ann, answers, slugs):
     assert losses == ([] if answers else ["Not created: 1 row with the status “Decommissioned”."])
 
 
+@pytest.mark.long("importing")
 def test_a_later_sheet_retires_what_has_ended_and_names_what_it_lacks(ann):
     import_sheet(SHEET, ann)
     later = SHEET.partition(b"IF-2")[0].replace(b"Live", b"Retired")
@@ -88,6 +90,7 @@ def test_a_later_sheet_retires_what_has_ended_and_names_what_it_lacks(ann):
     assert plan.notes == ["Not in this file, and left as they are: 1 integration (Shop to Stock)."]
 
 
+@pytest.mark.long("importing")
 def test_a_retirement_that_the_preview_did_not_show_is_asked_again(ann):
     import_sheet(SHEET, ann)
     visitor = Visitor(ann, [])
@@ -109,6 +112,7 @@ def test_a_sheet_retires_nothing_that_is_signed(approved, ann):
     assert Integration.objects.get().state == "active"
 
 
+@pytest.mark.long("importing")
 def test_a_second_team_of_a_system_stays_a_note_and_teamless_providers_are_counted(ann):
     rows = ["ID,Consumer,Provider,Provider team,Status", "A-1,Shop,Hub,Checkout,Live", "A-2,Till,Hub,Payments,Live"]
     import_sheet("\n".join([*rows, "A-3,Shop,Ledger,,Live"]).encode(), ann)
@@ -119,6 +123,7 @@ def test_a_second_team_of_a_system_stays_a_note_and_teamless_providers_are_count
     assert [row.slug for row in visitor.page.context["page"].rows] == ["a-3"]
 
 
+@pytest.mark.long("importing")
 def test_what_runs_in_production_is_no_plan_in_staging(ann):
     import_sheet(SHEET, ann)
     words = text(sign_in(ann).get("/systems/ledger/down/?environment=staging"))
@@ -135,6 +140,7 @@ def test_data_flows_count_what_runs_unsigned(ann):
     assert '"status": "unsigned"' in b"".join(export).decode()
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("pasted", ["", "# Keys\n\nGET /keys/{id}\n"])
 def test_a_new_integration_is_ticked_as_running(ann, pasted):
     visitor = Visitor(ann, [])

@@ -118,6 +118,7 @@ def test_one_more_system_gives_teams(catalog, ann):
     assert read_boxes(parse(page.content)) == {}
 
 
+@pytest.mark.long("importing")
 def test_too_many_lines_give_teams(catalog, ann, monkeypatch):
     monkeypatch.setattr("console.catalog.map_views.MAX_LINKS", 5)
     import_company(build_company(6, 12), ann)

@@ -106,6 +106,7 @@ def test_pages_land_where_the_model_says(ann, ada, sign, seed):
     assert "ambiguous.md" in str(last["if-6"]) and "twin-1.md" in str(last["if-8"]) and "twin-2.md" in str(last["if-8"])
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(("is_edited", "expected"), [(False, "high"), (True, "medium")])
 def test_a_tick_only_replaces_the_value_that_was_shown(ann, is_edited, expected):
     import_rows(ann)
@@ -131,6 +132,7 @@ def test_typed_systems_of_a_row_make_no_duplicate(ann):
     assert Integration.objects.count() == 17 and "a.md" in str(load_documents()["if-3"])
 
 
+@pytest.mark.long("importing")
 def test_a_draft_that_was_submitted_since_takes_no_page(ann):
     pairs, browser = import_rows(ann), sign_in(ann)
     table = upload(browser, write_page("a.md", "IF-7"), write_page("b.md", "IF-8"))
@@ -140,6 +142,7 @@ def test_a_draft_that_was_submitted_since_takes_no_page(ann):
     assert "a.md" not in str(load_documents()["if-7"]) and "b.md" in str(load_documents()["if-8"])
 
 
+@pytest.mark.long("importing")
 def test_drafts_of_other_teams_are_neither_offered_nor_filled(ann):
     import_rows(ann)
     AccessPolicy.objects.update(is_strict=True)
@@ -151,6 +154,7 @@ def test_drafts_of_other_teams_are_neither_offered_nor_filled(ann):
     assert load_documents() == before
 
 
+@pytest.mark.long("importing")
 def test_a_single_page_goes_into_the_only_contract(ann):
     import_rows(ann)
     browser = sign_in(ann)

@@ -80,6 +80,7 @@ def test_each_route_asks_the_same_signers(draft, kim, ann, ada, sign, address, c
     assert outcomes == [outcomes[0]] * 3
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("submit_by", [submit_by_person, submit_by_api, submit_by_apply])
 def test_each_route_can_dispute_a_verdict(draft, ann, sign, submit_by):
     sign(submit(ann, **build_document()))

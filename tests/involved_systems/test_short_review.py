@@ -140,12 +140,14 @@ def test_seven_of_nine_everyday_edits_take_the_short_review(live, ann):
         reviews.withdraw(review, by=ann, reason="Next edit")
 
 
+@pytest.mark.long("review")
 def test_an_installation_with_only_the_rule_for_wording_keeps_its_signers(live, ann, ada):
     organisation.set_rules(has_wording_rule=True, requires_completeness=False, by=ada)
     assert submit(ann, **edit(CONTACT)).minimums == ALL_FIVE
     assert not Notice.objects.filter(kind="review.new_address").exists()
 
 
+@pytest.mark.long("review")
 def test_an_open_review_keeps_its_signers_until_it_is_restarted(live, ann, ada, cora):
     organisation.set_rules(has_wording_rule=True, requires_completeness=False, by=ada)
     review = submit(ann, **edit(CONTACT))
@@ -187,6 +189,7 @@ def test_new_words_in_a_contract_still_need_the_tick_beside_a_contact(live, ann,
     assert reviews.ask_everyone(review, by=zoe).minimums == ALL_FIVE
 
 
+@pytest.mark.long("review")
 def test_the_dialog_names_the_change_that_makes_the_review_full(live, ann):
     assert "data-full-reason" not in open_submit_page(ann, edit(CONTACT)).text
     page = open_submit_page(ann, edit(CONTACT | {"testing.environments.0.trigger": "Every night"}))
@@ -235,5 +238,6 @@ def test_a_note_that_may_hold_terms_needs_the_tick(live, ann, sign, section):
     assert review.minimums == TWO
 
 
+@pytest.mark.long("review")
 def test_the_dialog_says_that_a_review_is_short(live, ann):
     assert "A short review is enough." in text(open_submit_page(ann, edit(CONTACT)))

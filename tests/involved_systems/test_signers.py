@@ -28,6 +28,7 @@ def approve(ann, kim, sign):
     return approve_with_both_providers
 
 
+@pytest.mark.long("review")
 def test_each_team_signs_its_own_part_of_a_first_version(draft, kim, ann, paul, sign):
     review = submit_in_console(ann, THREE_PARTIES)
     sign(review)
@@ -82,7 +83,7 @@ def test_a_rule_for_two_leads_can_still_be_met(draft, kim, ann, ada, sign, appro
     assert Integration.objects.get().in_force == review.revision
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_an_older_review_keeps_its_signers_until_its_approver_asks_everyone(
     draft, kim, ann, paul, zoe, without_triggers
 ):

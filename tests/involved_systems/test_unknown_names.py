@@ -49,7 +49,7 @@ def test_an_event_without_a_topic_may_travel_on_the_one_with_its_name():
     assert [tracer.trace(topic).readers for topic in record.topics] == [("mail",), ("stock",)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_party_that_may_read_a_topic_counts(catalog, ann, sign):
     add_approved("dinner", ann, sign, build_document(events=[], topics=[COMMANDS], saga={}))
     browser = sign_in(ann)
@@ -57,7 +57,7 @@ def test_a_party_that_may_read_a_topic_counts(catalog, ann, sign):
     assert "Payment Service Payments may read it" in text(browser.get("/topics/meal.commands/"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_name_that_matches_no_system_is_a_doubt_until_the_system_is_added(kim, ann, ada, sign):
     add_approved("dinner", ann, sign, build_document(saga=build_saga(service="The Galley")))
     browser = sign_in(ada)
@@ -71,6 +71,7 @@ def test_a_name_that_matches_no_system_is_a_doubt_until_the_system_is_added(kim,
     assert "Nothing uses it" in text(browser.get("/systems/zebra/delete/"))
 
 
+@pytest.mark.long("review")
 def test_the_hints_button_adds_the_party(draft, kim, ann):
     store(build_document(saga=build_saga(service="Marked Kitchen")), ann)
     run_command(
@@ -79,6 +80,7 @@ def test_the_hints_button_adds_the_party(draft, kim, ann):
     assert load_revision().document["parties"] == [*DOCUMENT["parties"], ZEBRA]
 
 
+@pytest.mark.long("review")
 def test_a_producer_under_its_catalog_name_is_still_a_party(draft, kim, ann):
     store(
         build_document(parties=[*DOCUMENT["parties"], ZEBRA], topics=[COMMANDS | {"producer": "Marked Kitchen"}]), ann
@@ -104,7 +106,7 @@ def test_migrating_indexes_the_versions_of_an_earlier_release(draft, kim, ann):
     assert draft.integration.name in text(sign_in(ann).get("/search/?q=system:zebra"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_group_is_a_reader_or_a_doubt_also_after_a_rename(kim, ann, ada, sign):
     invoices = entries.save_system(slug="invoice-service", name="Invoices", by=ada)
     document = build_document()

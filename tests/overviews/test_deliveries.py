@@ -20,7 +20,7 @@ from tests.overviews.company import Company
 from tests.overviews.places import read_agreed
 from tests.registry.dead_letters.brokers import servers
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 
 
 @pytest.fixture

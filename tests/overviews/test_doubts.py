@@ -68,6 +68,7 @@ def report(calls, failures=0, refused=0, instance="a", **fields):
     sampling.sample()
 
 
+@pytest.mark.long("monitoring")
 def test_availability_is_not_known_while_a_client_counts_no_refusals(read, wait):
     report(1_000, refused=None, instance="own-client")
     assert read("service_level") == ([("Service levels", "not_known")], {"not_known"})
@@ -82,6 +83,7 @@ def test_alerts_are_not_set_up_until_prometheus_is_connected(read):
     assert read("alert") == ([("Alerts", "not_set_up")], {"not_set_up"})
 
 
+@pytest.mark.long("monitoring")
 def test_a_missed_level_needs_attention_only_while_calls_fail(read, wait, mallory):
     def read_pages():
         storing.refresh()
@@ -103,6 +105,7 @@ def test_a_missed_level_needs_attention_only_while_calls_fail(read, wait, mallor
     assert read_pages() == ("attention", 0)
 
 
+@pytest.mark.long("monitoring")
 def test_past_errors_in_telemetry_are_to_be_tidied_up_too(approved, wait, mallory):
     observe(Calls(failure_share=0.5), minutes_ago=(15, 10, 5, 0))
     for _ in range(2):
@@ -136,6 +139,7 @@ def list_topic_problems():
     return [f"{condition.title} {condition.detail}" for condition in conditions]
 
 
+@pytest.mark.long("monitoring")
 def test_a_missing_group_does_not_stand_beside_its_messages(topic, read, wait):
     name, broker, streams = topic
     topic_settings.read_due(broker.pk)

@@ -140,6 +140,7 @@ def test_a_retired_record_awaits_no_files(clearing):
     assert (list_outcomes(), len(list_notified())) == (before, 2)
 
 
+@pytest.mark.long("monitoring")
 def test_runs_in_a_gap_between_listings_are_not_missing(clearing, ada):
     clearing.release(location="ftp://127.0.0.1/")
     check = synthetic_checks.start(Integration.objects.get(), clearing.company.production, "alpha-beta", by=ada)
@@ -179,7 +180,7 @@ def test_a_run_that_the_worker_stores_while_a_page_loads_keeps_its_file(clearing
     assert FileRun.objects.count() == 1
 
 
-@pytest.mark.long("monitoring")
+@pytest.mark.slow
 def test_owners_excuse_runs_afterwards_and_beforehand(clearing):
     miss_second_file(clearing)
     owner, stranger = (sign_in(Person.objects.get(username=name)) for name in ("beta-lead", "delta-lead"))
@@ -262,6 +263,7 @@ def test_the_metric_follows_each_environment_without_a_worker(clearing, client):
     assert scrape() == {}
 
 
+@pytest.mark.long("monitoring")
 def test_the_review_shows_the_next_runs(clearing):
     clearing.release()
     clearing.company.submit("clearing", document=clearing.build_document(deadline="90 minutes after each run"))
@@ -278,6 +280,7 @@ def test_a_draft_asks_what_an_unclear_schedule_means(clearing, ann):
     assert "30 Jun, 04:00" in text(browser.get(url))
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("pattern", ["C_YYYYMMDD.dat.pgp", "C_DDMMYYYY.dat"])
 def test_a_file_keeps_its_run_when_another_name_is_signed_before_the_deadline(clearing, pattern):
     clearing.go_to(0, 12)
@@ -315,6 +318,7 @@ def test_a_waiting_run_keeps_its_deadline_if_the_new_one_has_passed(clearing, ho
     assert list_outcomes() == ["in_time", outcome]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("day", "clock", "has_doubt"), [(1, "1200", False), (1, "0800", True), (-9, "1200", True)])
 def test_a_file_that_counts_by_its_arrival_says_that_its_name_is_another_runs(clearing, day, clock, has_doubt):
     clearing.release(**THRICE, file_pattern="s-%Y-%m-%d-%H%M.csv")

@@ -140,6 +140,7 @@ def test_being_passed_through_gives_no_rights_and_reveals_nothing(company, ada):
         assert not re.search("/integrations/(orders|results)", sign_in(lead).get(url).text)
 
 
+@pytest.mark.long("monitoring")
 def test_middleware_in_use_is_not_deleted(company, ada):
     company.draft("orders", document=build_document(build_contract("other", "alpha", "beta", through="hub")))
     with pytest.raises(Conflict, match="orders"):

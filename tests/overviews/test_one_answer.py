@@ -115,12 +115,14 @@ def test_only_what_was_observed_is_met(running, protocol, fields, calls, met):
     assert (running.list_met(), running.read_all()) == (met - {"settings"}, "attention")
 
 
+@pytest.mark.long("monitoring")
 def test_the_provider_does_not_speak_for_the_consumer(running):
     running.release()
     running.report(10, system="beta")
     assert running.list_met() == set()
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("choice", "features"), [(True, ""), (None, "graphql")])
 def test_an_older_sdk_counts_only_the_http_errors_of_graphql(running, choice, features):
     running.release("graphql", retries_only_queries=choice)
@@ -129,6 +131,7 @@ def test_an_older_sdk_counts_only_the_http_errors_of_graphql(running, choice, fe
     assert f"Only HTTP errors of {CONTRACT} are counted" in running.read(f"/integrations/{SLUG}/")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("signed", "failures", "state"),
     [("0.1", 1, "quiet"), ("0.1", 40, "attention"), ("0.1", 400, "broken"), ("20", 90, "quiet")],

@@ -8,7 +8,7 @@ from tests.console.browsing import sign_in, text
 from tests.overviews.company import Company
 from tests.overviews.transfers import build_contract, build_document, go_live
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 RETRY = {"max_retries": 2, "base_delay_ms": 100, "retry_on_network_errors": True}
 PROTO = """syntax = "proto3"; package a; message M {}
 service S { rpc Chat(stream M) returns (stream M); rpc Get(M) returns (M); }"""

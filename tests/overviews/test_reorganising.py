@@ -122,6 +122,7 @@ def test_the_catalog_moves_contacts_but_no_rights(approved, ada, bea):
     assert not permissions.may_edit(bea, approved)
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("named_team", ["payments", "billing"])
 def test_only_the_new_team_signs_the_next_change(approved, ada, ann, bea, paul, named_team):
     reorganise(ada, MOVE)
@@ -133,6 +134,7 @@ def test_only_the_new_team_signs_the_next_change(approved, ada, ann, bea, paul, 
     assert not permissions.may_edit(paul, approved)
 
 
+@pytest.mark.long("authoring")
 def test_an_open_review_keeps_its_signers(review, ada, bea, paul, sign):
     reorganise(ada, MOVE)
     assert (list(Review.objects.waiting_for(bea)), list(Review.objects.waiting_for(paul))) == ([], [review])
@@ -162,7 +164,7 @@ def test_the_merged_teams_lead_finishes_an_open_review(review, ada, bea, zoe, si
     assert Team.objects.get(slug="billing").list_signed_slugs(review.pk + 1) == ["billing"]
 
 
-@pytest.mark.long("authoring")
+@pytest.mark.slow
 def test_after_a_merger_of_both_sides_one_person_fills_one_role(review, ada, cora, paul, zoe):
     reorganise(ada, MERGE | {"target": "checkout"})
     reviews.sign(review, role="provider_lead", by=cora, password="cora", seen_hash=review.content_hash)
@@ -204,6 +206,7 @@ def test_a_deactivated_lead_is_marked_and_reported_once(review, ada, paul, zoe):
     assert "Deactivated" in text(sign_in(ada).get("/teams/payments/"))
 
 
+@pytest.mark.long("authoring")
 def test_a_leavers_draft_and_machine_go_to_the_successor(draft, ada, ann, bea):
     machine = machines.create(username="pipeline", name="Pipeline", owner=ann, access=people.Access(), by=ada)
     token, _ = tokens.issue_personal(name="Laptop", person=ann, by=ann)
@@ -254,12 +257,14 @@ def test_an_external_owner_needs_a_confirmation(approved, ann, bea):
     assert Integration.objects.get().owner == bea
 
 
+@pytest.mark.long("authoring")
 def test_the_overviews_diagram_names_todays_team(approved, ada, bea):
     reorganise(ada, MERGE)
     diagram = sign_in(ada).get(f"/integrations/{approved.slug}/").context["topology"]
     assert "team Billing" in diagram and "team Payments" not in diagram
 
 
+@pytest.mark.long("authoring")
 def test_a_late_handover_says_that_the_successor_cannot_sign(review, ada, bea, paul, zoe, sign):
     sign(review, "consumer_lead")
     people.set_active(paul, is_active=False, by=ada)
@@ -273,6 +278,7 @@ def test_a_handover_names_only_the_roles_that_the_successor_lacks(ada, bea, paul
     assert effects["Roles that Bea Bell lacks and doesn't get here"] == ["approvers"]
 
 
+@pytest.mark.long("authoring")
 def test_a_review_is_not_the_status_of_the_live_version(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
     document = sample_data.build_document()
@@ -283,6 +289,7 @@ def test_a_review_is_not_the_status_of_the_live_version(approved, ann):
     assert "In review" not in page
 
 
+@pytest.mark.long("authoring")
 def test_no_restart_is_advised_after_the_author_has_left(review, ada, ann, bea, paul, zoe, sign):
     sign(review, "author")
     people.set_active(paul, is_active=False, by=ada)
@@ -291,6 +298,7 @@ def test_no_restart_is_advised_after_the_author_has_left(review, ada, ann, bea, 
     assert "has to add someone who can sign" in obstacle and "can restart" not in obstacle
 
 
+@pytest.mark.long("authoring")
 def test_the_last_signer_learns_where_the_version_waits(review, catalog, zoe, sign):
     staging = catalog.environments["staging"]
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)
@@ -356,6 +364,7 @@ def test_the_search_finds_what_a_team_has_taken_over(approved, ada, bea, django_
     assert approved.name in text(browser.get("/search/?q=team:billing"))
 
 
+@pytest.mark.long("authoring")
 def test_a_new_lead_ends_the_task_at_once(review, ada, bea, paul, zoe, django_capture_on_commit_callbacks):
     people.set_active(paul, is_active=False, by=ada)
     obstacles.check_due()

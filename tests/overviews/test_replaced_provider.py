@@ -11,7 +11,7 @@ from tests.console.browsing import sign_in, text
 from tests.overviews import judge
 from tests.overviews.company import Company, Design, build_document
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 OLD = Design("alpha", "beta", "personal")
 NEW = Design("alpha", "gamma", "internal")
 

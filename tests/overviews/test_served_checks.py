@@ -118,6 +118,7 @@ def test_a_retirement_reaches_the_live_teams_and_shows_who_still_calls(company, 
         assert "is retired, but alpha still used it" in text(sign_in(ann).get(url))
 
 
+@pytest.mark.long("monitoring")
 def test_a_new_environment_comes_last_and_warns_without_a_url(approved, ada, zoe):
     assert sign_in(ada).get("/environments/new/").context["form"]["position"].value() == 3
     entries.save_environment(slug="belgium", name="Belgium", by=ada)
@@ -129,6 +130,7 @@ def test_a_new_environment_comes_last_and_warns_without_a_url(approved, ada, zoe
     )
 
 
+@pytest.mark.long("monitoring")
 def test_the_list_filters_by_the_last_change_or_confirmation(approved, ann):
     now = timezone.now()
     day = (now - timedelta(days=10)).date().isoformat()

@@ -60,7 +60,7 @@ def test_the_other_forms_extend_if_no_value_changes(judge, installation):
     assert [(period.expires_at - installation.now) // timedelta(minutes=1) for period in chain] == [30, 60, 480]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_refused_extensions_change_nothing(judge, installation):
     installation.read_plan("extend_override", "local")
     assert "ended" in installation.plan["objection"]
@@ -82,7 +82,7 @@ def test_refused_extensions_change_nothing(judge, installation):
     assert Override.objects.count() == 2
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_the_override_of_a_retired_integration_is_not_extended(judge, installation):
     first = begin(judge)
     judge.take("retire")
@@ -91,7 +91,7 @@ def test_the_override_of_a_retired_integration_is_not_extended(judge, installati
     assert "is retired, so" in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize(("minutes", "quiet_minutes"), [(60, 44), (15, 9)])
 def test_the_owner_is_reminded_once(judge, minutes, quiet_minutes):
     begin(judge, minutes)

@@ -62,7 +62,7 @@ def test_pages_open_while_an_override_has_lost_a_contract(judge, installation):
     assert "The override ended in Local" in read_page(installation, f"{PAGES}/changes/")
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_an_override_that_is_made_permanent_passes_the_check(judge, installation):
     override(judge, "staging", retries=0)
     assert not check(installation)["can_release"]
@@ -156,7 +156,7 @@ def test_others_hear_of_the_schedule_of_a_leaver(judge):
     assert judge.take("retire").ended == {("schedule", "production", "abe")}
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("names_plan", [True, False])
 def test_a_rollout_only_drops_a_contract_in_use_if_that_was_confirmed(judge, installation, names_plan):
     judge.take("approve", design=RENAMED)
@@ -169,7 +169,7 @@ def test_a_rollout_only_drops_a_contract_in_use_if_that_was_confirmed(judge, ins
     assert Rollout.objects.get().state == "completed"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_rollout_is_rolled_back_if_a_dropped_contract_comes_into_use(judge, installation):
     judge.take("approve", design=RENAMED)
     InstanceReport.objects.all().delete()
@@ -182,7 +182,7 @@ def test_a_rollout_is_rolled_back_if_a_dropped_contract_comes_into_use(judge, in
     assert "drops payments-api" in Release.objects.filter(environment__slug="staging").latest("number").reason
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_program_undoes_no_rollback_unconfirmed(judge, installation):
     judge.take("approve", design=SHORTER)
     judge.take("promote", "staging", version=1, by="abe")
@@ -292,7 +292,7 @@ def test_an_override_is_served_without_what_follows_if_both_are_too_large(instal
     assert installation.fetch("local")["override"].keys() == {"id", "reason", "expires_at"}
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_the_api_names_what_is_wrong_with_a_question_for_a_plan(installation):
     def ask(query):
         return installation.clients["abe"].get(f"{API}/release-plan?environment=staging&{query}")

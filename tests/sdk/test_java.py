@@ -113,6 +113,7 @@ def test_springs_interceptor_and_filter_pass_the_cases_about_calls(java: list[st
     assert list_problems([*java, "integrationregistry.Harness"], cases) == []
 
 
+@pytest.mark.long("sdks")
 def test_a_slow_start_still_gets_the_settings(java: list[str], tmp_path: Path) -> None:
     """A small share of a processor delays the first settings as a slow registry does."""
     (tmp_path / "Start.java").write_text(PRINT_RELEASE)

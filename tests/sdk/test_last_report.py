@@ -21,6 +21,7 @@ await new Registry({ url: process.env.URL, token: process.env.TOKEN }).integrati
 """
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("language", ["python", "node"])
 @pytest.mark.parametrize("ending", ["", "crash()"])
 def test_only_a_normal_end_is_reported_as_one(language, ending):

@@ -80,6 +80,7 @@ const { Registry } = require("integration-registry-sdk");
 """
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("library", ["axios", "node-fetch"])
 def test_a_commonjs_service_obeys_a_new_release_within_two_seconds(library: str) -> None:
     [example] = [example for example in read_examples("node", "js") if f'"{library}"' in example]

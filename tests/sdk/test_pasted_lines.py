@@ -13,6 +13,7 @@ from registry.design.record.contracts import Contract
 from server.places import PROJECT
 from tests.sdk.languages import require_node
 
+pytestmark = pytest.mark.long("sdks")
 COMMANDS = {"Python": [sys.executable, "first.py"], "Node.js": ["node", "first.cjs"]}
 CACHE = ".registry-cache"
 
@@ -59,7 +60,6 @@ def test_a_cache_that_cannot_be_written_only_warns(run_lines, tmp_path):
     assert CACHE in process.stderr
 
 
-@pytest.mark.slow
 def test_the_lines_for_fastapi_report_the_last_calls_when_uvicorn_is_stopped(registry, tmp_path):
     """uvicorn raises the signal again after its shutdown, so no exit hook runs. FastAPI's lifespan is Starlette's."""
     steps = list_steps(INTEGRATION, Contract(name="payments-api", protocol="rest"), registry.url)["Python"]

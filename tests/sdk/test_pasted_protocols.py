@@ -40,6 +40,7 @@ def run_lines(tmp_path):
     return run
 
 
+@pytest.mark.long("sdks")
 def test_a_feed_pings_and_reconnects_until_a_close_code_stops_it(run_lines):
     codes, ping = [1011, 4009, 4004, 1011], Event()
 
@@ -76,6 +77,7 @@ def test_only_a_stable_connection_starts_the_retries_anew(run_lines):
     assert process.stdout.split() == ["welcome"] * 2
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("scheme", ["ws", "http"])
 def test_a_refused_feed_makes_the_signed_number_of_attempts(run_lines, scheme):
     paths = []
@@ -90,6 +92,7 @@ def test_a_refused_feed_makes_the_signed_number_of_attempts(run_lines, scheme):
     assert "HTTP 503" in process.stderr
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize(
     ("language", "protocol"),
     [
@@ -107,6 +110,7 @@ def test_the_lines_read_the_signed_values(run_lines, language, protocol):
         assert signed in process.stdout
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("language", ["Python", "Node.js"])
 def test_the_graphql_trial_is_a_query_at_the_exact_address(run_lines, language):
     answers = []

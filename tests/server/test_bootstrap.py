@@ -42,7 +42,7 @@ def test_an_environment_whose_python_was_removed_is_created_again(tmp_path):
     assert subprocess.run([python, "-c", "import sys"], check=False).returncode == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("servers")
 @pytest.mark.parametrize(("is_forbidden", "folder"), [("1", ".venv"), ("", "server")], ids=["forbidden", "allowed"])
 def test_bytecode_is_kept_inside_the_environment_if_writing_it_is_forbidden(tmp_path, is_forbidden, folder):
     shutil.copytree(PROJECT / "server", tmp_path / "server", ignore=shutil.ignore_patterns("__pycache__"))
@@ -74,6 +74,7 @@ def test_uv_uses_the_index_and_certificates_of_pips_configuration():
     }
 
 
+@pytest.mark.long("servers")
 def test_pip_installs_the_packages_if_uv_fails(monkeypatch, tmp_path):
     """As on a platform without uv, or with an index that has no uv."""
     commands = []

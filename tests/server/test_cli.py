@@ -126,6 +126,7 @@ def test_the_bill_of_materials_names_versions_and_licences(run):
     assert components["django"]["licenses"] == [{"expression": "BSD-3-Clause"}]
 
 
+@pytest.mark.long("servers")
 @pytest.mark.parametrize(
     ("line", "cause"), [("SIGNING_KEY=abc", "SIGNING_KEY"), ("WORKER_PROCESSES=0", "WORKER_"), ("no value", "Line 15")]
 )

@@ -38,6 +38,7 @@ def test_a_jump_of_the_clock_changes_nothing(beat, hours):
     assert beat.count_tasks(until_s=60) == {"often": 3}
 
 
+@pytest.mark.long("servers")
 def test_frequent_restarts_do_not_starve_a_rare_task(beat):
     assert beat.count_tasks(until_s=300)["hourly"] == 1
     assert beat.count_tasks(until_s=3_890)["hourly"] == 0

@@ -6,7 +6,7 @@ import pytest
 from django.core.management import call_command
 
 
-@pytest.mark.slow
+@pytest.mark.long("servers")
 def test_collected_files_are_those_that_pages_load(client, db, settings, tmp_path):
     settings.STATIC_ROOT = tmp_path
     settings.STORAGES = settings.STORAGES | {"staticfiles": {"BACKEND": "server.static_files.Storage"}}

@@ -16,7 +16,7 @@ from server.places import PROJECT
 FILE = Path(__file__).with_suffix(".json")
 LONG_S = 0.1
 """Tests that take at least this long are listed in the file."""
-USUAL_S = 0.03
+USUAL_S = 0.025
 """The mean of the others."""
 recorded: dict[str, list[float]] = defaultdict(list)
 

@@ -109,7 +109,7 @@ def test_only_a_correct_provider_passes_the_pact(text, status, body, is_correct,
 
 
 # Pact leaves the socket of its own server open.
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning", "ignore:unclosed:ResourceWarning")
 @pytest.mark.parametrize(("tenant", "is_correct"), [(UUID, True), (7, False)])
 def test_only_a_correct_publisher_passes_the_pact(tenant, is_correct, tmp_path):

@@ -23,6 +23,7 @@ def list_hints(statuses, protocol="rest", metrics=()):
     return [finding for finding in check(documents.parse(document)) if finding.code == CODE]
 
 
+@pytest.mark.long("document")
 def test_one_click_adds_the_alert_and_removes_the_hint(draft, ann):
     text = Path(__file__).with_name("filled.txt").read_text(encoding="utf-8")
     document = design_document.read(text, ImportOptions()).document

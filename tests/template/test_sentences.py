@@ -187,6 +187,7 @@ def remove_429_and_500(company, person, path, **fields):
     return sign_in(person).post(f"{PAGE}{path}?environment=production", typed)
 
 
+@pytest.mark.long("document")
 def test_an_override_of_the_list_alone_is_refused_if_the_table_undoes_it(company, oncall):
     page = text(remove_429_and_500(company, oncall, "live/override/", reason="Overloaded", minutes="30"))
     assert "This would have no effect" in page and "The error table still retries 429 and 500" in page
@@ -230,6 +231,7 @@ def test_the_editor_changes_the_table_so_that_the_list_is_true(company, provider
     assert FOLLOW_LIST not in browser.get(f"{PAGE}design/").text
 
 
+@pytest.mark.long("document")
 def test_the_plan_of_an_override_says_what_is_retried(company):
     go_live(company, "payments", fill_template())
     patch = {"contracts": {"payments-api": {"retry": {"retry_on_statuses": [502, 503]}}}}
@@ -258,6 +260,7 @@ def test_the_registry_and_the_sdk_agree_on_the_codes_of_grpc(seed):
         assert set(retried_failures.name_statuses(contract, numbers)) == retried, stated
 
 
+@pytest.mark.long("document")
 def test_a_quick_override_says_that_it_holds_a_forced_breaker_longer(company, oncall):
     go_live(company, "payments", fill_template())
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
@@ -273,6 +276,7 @@ def test_a_quick_override_says_that_it_holds_a_forced_breaker_longer(company, on
     assert second.patch["contracts"]["payments-api"]["circuit_breaker"] == {"forced": "open"}
 
 
+@pytest.mark.long("document")
 def test_a_write_that_is_sent_once_names_the_refusals_after_which_it_is_not(company, provider):
     document = fill_template()
     document["contracts"][0] |= {"idempotent": False, "idempotency_header": None}

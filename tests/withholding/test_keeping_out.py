@@ -34,6 +34,7 @@ def test_the_whole_secret_is_masked_once(typed, expected):
     assert masked == secret_text.mask_unfinished(masked) == expected.replace("#", "[secret removed]")
 
 
+@pytest.mark.long("document")
 def test_the_record_keeps_a_key_and_undo_brings_back_neither_it_nor_a_mask(draft, ann):
     window = Window(sign_in(ann))
     window.type(PURPOSE, f"Call with {KEY[:14]}")
@@ -48,6 +49,7 @@ def test_the_record_keeps_a_key_and_undo_brings_back_neither_it_nor_a_mask(draft
     assert load_revision().record.overview.purpose == "Call with"
 
 
+@pytest.mark.long("document")
 def test_undo_takes_a_pasted_key_back(draft, ann):
     window = Window(sign_in(ann))
     window.type(PURPOSE, KEY)

@@ -145,7 +145,7 @@ def test_an_administrator_searches_withholds_and_reverses(corrected, ada, mallor
     assert NAME in text(sign_in(mallory).get(old_version))
 
 
-@pytest.mark.long("document")
+@pytest.mark.slow
 def test_what_can_be_corrected_is_corrected_first(approved, ada, ann):
     for current_text in (approved.purpose, approved.name, ann.name, "approved", "revision.submitted"):
         with pytest.raises(Conflict, match="Nothing was withheld"):
@@ -187,7 +187,7 @@ def test_a_draft_goes_on_and_its_history_is_masked(draft, ann, ada):
     assert load_revision().record.overview.purpose == "Nobody"
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_retired_integration_is_no_longer_found_by_it(approved, ada):
     Integration.objects.update(criticality="low")
     lifecycle.retire(approved, by=approved.created_by, reason="Replaced")

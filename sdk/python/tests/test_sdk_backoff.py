@@ -177,6 +177,7 @@ class Crowd:
         return next_at if index in self.listening else min(next_at, sdk._reconnection.due_at)
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("outage_s", [1, 5, 20, 60, 300])
 def test_thousand_clients_do_not_overload_a_recovered_registry(monkeypatch: pytest.MonkeyPatch, outage_s: int) -> None:
     crowd = Crowd(outage_s)

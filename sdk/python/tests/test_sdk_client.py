@@ -124,6 +124,7 @@ def test_streamed_body_is_not_buffered(make_integration: Obeying, provider: Prov
     assert (chunks[0], b"".join(chunks)) == (b"1", b"12345")
 
 
+@pytest.mark.long("sdks")
 def test_retry_after_is_waited_for(call: Call, make_integration: Obeying, provider: Provider) -> None:
     provider.will(Reply(429, {"Retry-After": "1"}), 200)
     assert call(make_integration(), "POST").status_code == 200
@@ -176,6 +177,7 @@ def test_async_fetch_works_with_the_async_client(make_integration: Obeying, prov
     assert asyncio.run(send()).status_code == 200
 
 
+@pytest.mark.long("sdks")
 def test_breaker_is_shared_by_sync_and_async_clients(make_integration: Obeying, provider: Provider, call: Call) -> None:
     integration = make_integration(circuit_breaker={"minimum_calls": 4, "open_seconds": 1}, retry={"max_retries": 0})
     provider.default_reply = Reply(500)
@@ -202,6 +204,7 @@ def test_policy_errors_are_httpx_errors(call: Call, make_integration: Obeying) -
     assert caught.value.request.method == "GET"
 
 
+@pytest.mark.long("sdks")
 def test_cancelled_call_returns_its_trial_permit(make_integration: Obeying, provider: Provider) -> None:
     integration = make_integration(circuit_breaker={"minimum_calls": 1, "open_seconds": 1}, retry={"max_retries": 0})
     provider.will(500, Reply(after_s=0.3))

@@ -175,6 +175,7 @@ def test_tampered_cache_file_is_refused(registry: Registry, connect: Connect, tm
         _ = connect().integration(INTEGRATION, wait_s=0.1).settings
 
 
+@pytest.mark.long("sdks")
 def test_registry_that_starts_later_is_found(registry: Registry, connect: Connect) -> None:
     registry.stop()
     sdk = connect(random=ShortestWait())

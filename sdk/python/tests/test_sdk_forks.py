@@ -87,6 +87,7 @@ os.wait()
 """
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("fork", ["os.fork", "ctypes.PyDLL(None).fork"], ids=["with hooks", "without hooks"])
 def test_an_idle_child_begins_with_the_current_settings(registry: Registry, fork: str) -> None:
     registry.publish(1)
@@ -117,6 +118,7 @@ os._exit(0)
 """
 
 
+@pytest.mark.long("sdks")
 def test_a_child_does_not_wait_for_a_registry_that_never_answered_its_parent() -> None:
     source = Path(sys.modules["integration_registry"].__file__ or "").parents[1]
     command = [sys.executable, "-c", CHILD_OF_AN_OUTAGE]

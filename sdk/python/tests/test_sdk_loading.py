@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import integration_registry
+import pytest
 
 SHOW_HELP = """
 import sys
@@ -17,6 +18,7 @@ print("httpx" in sys.modules)
 """
 
 
+@pytest.mark.long("sdks")
 def test_the_help_of_the_command_line_loads_no_http_client() -> None:
     environment = os.environ | {"PYTHONPATH": str(Path(integration_registry.__file__).parents[1])}
     output = subprocess.check_output([sys.executable, "-c", SHOW_HELP], env=environment, text=True)

@@ -107,6 +107,7 @@ def test_kafka_keeps_the_consumers_settings_from_its_producer(consumer, connect,
         consumer.run_kafka({"enable.idempotence": True, "max.in.flight": 10}, connect, ignore)
 
 
+@pytest.mark.long("sdks")
 def test_a_kafka_loop_can_be_stopped_while_it_waits_for_the_offsets(consumer, connect, caplog):
     pytest.importorskip("confluent_kafka")
     threading.Timer(0.5, consumer.stop).start()
@@ -164,6 +165,7 @@ def test_only_a_changed_retry_moves_a_held_message(connect):
     assert first == unchanged and first + 290 < longer == last
 
 
+@pytest.mark.long("sdks")
 def test_the_sdk_imports_without_the_clients_and_names_the_missing_one():
     program = """
 import sys
@@ -176,6 +178,7 @@ OfflineRegistry({"shop": {}}).integration("shop").consumer("billing", "orders").
     assert 'pip install "confluent-kafka>=' in process.stderr
 
 
+@pytest.mark.long("sdks")
 def test_a_loop_in_a_daemon_thread_lets_the_process_end():
     program = """
 import sqlite3, threading

@@ -191,6 +191,7 @@ def test_an_answer_may_take_longer_than_the_default_of_httpx(provider):
         assert list(pool.map(lambda send: try_call(send, integration, provider), SENDERS)) == [200] * 4
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("send", SENDERS)
 def test_the_clients_own_timeout_is_a_failure_while_none_is_signed(provider, send):
     provider.default_reply = Reply(after_s=5)

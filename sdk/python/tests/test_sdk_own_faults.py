@@ -81,6 +81,7 @@ TIMEOUTS = {
 with_each_library = pytest.mark.parametrize("call_together", TIMEOUTS)
 
 
+@pytest.mark.long("sdks")
 @with_each_library
 def test_the_wait_for_a_connection_counts_only_against_the_total_time(provider, call_together):
     provider.default_reply = Reply(after_s=0.1)
@@ -90,6 +91,7 @@ def test_the_wait_for_a_connection_counts_only_against_the_total_time(provider, 
     assert read_breaker(integration) == "closed"
 
 
+@pytest.mark.long("sdks")
 @with_each_library
 def test_calls_whose_time_ends_in_the_queue_open_no_breaker(provider, call_together):
     provider.default_reply = Reply(after_s=0.1)

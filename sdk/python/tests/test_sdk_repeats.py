@@ -87,6 +87,7 @@ def call_grpc(way, integration, address, code="INTERNAL", metadata=()):
         return method(code.encode(), metadata=metadata)
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("way", GRPC_WAYS)
 def test_grpc_repeats_what_the_table_says_in_the_callers_context(way, grpc_provider):
     address, users = grpc_provider

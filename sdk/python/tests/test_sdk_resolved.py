@@ -3,6 +3,7 @@
 import sqlite3
 from contextlib import closing
 
+import pytest
 from conftest import Connect, ShortestWait, wait_until
 from integration_registry import Integration, Message, schema
 from sdk_contract.registry import INTEGRATION, Registry
@@ -24,6 +25,7 @@ def test_resolved_attempts_are_reported(registry: Registry, connect: Connect) ->
     assert [attempt for report in registry.resolved for attempt in report["attempts"]] == [17, 18]
 
 
+@pytest.mark.long("sdks")
 def test_failed_resolved_report_is_sent_again(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     registry.resolved_status = 500

@@ -160,6 +160,7 @@ def test_an_unread_body_lasts_until_its_headers(sign, provider, fetch, is_report
     assert check_report(integration, failures=0, ended=(1, 0))["slowest_success_ms"] <= seen_ms - 50
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("fetch", [open_aiohttp], indirect=True)
 def test_the_timer_of_the_total_fails_no_unread_body(sign, provider, fetch):
     integration = sign(timeouts={"total_ms": 1_000})

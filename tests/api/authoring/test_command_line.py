@@ -73,7 +73,7 @@ def test_the_ci_examples_submit_a_change_once(run):
     assert "is in review" in run("push integrations", 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_lint_reports_lines_in_every_format_and_house_rules_block_review(run):
     shutil.copy(EXAMPLES / "house-rules.yaml", ".")
     assert ": suggestion: " not in run("lint integrations")
@@ -94,7 +94,7 @@ def test_lint_reports_lines_in_every_format_and_house_rules_block_review(run):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_push_keeps_edits_from_the_registry_and_saves_all_files_or_none(run, ann):
     edit("connect_ms: 500", "connect_ms: 400")
     run("push integrations")
@@ -109,7 +109,7 @@ def test_push_keeps_edits_from_the_registry_and_saves_all_files_or_none(run, ann
     assert Integration.objects.get(slug="a-to-b").name == "Ä to B"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_sync_sends_a_folder_and_exit_codes_tell_failures_apart(run, file_host, monkeypatch):
     for files, code, output in (
         (PAYMENTS, 0, "draft 1.1"),
@@ -130,7 +130,7 @@ def colleague(approved):
     return sample_data.create_person("bea", "Bea Brook", group="lead-architects")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("command", ["apply --yes", "apply --yes --force", "push --submit"])
 def test_a_pulled_draft_is_only_submitted_when_it_is_taken_over(run, approved, colleague, command):
     draft = revisions.start_draft(approved, by=colleague)
@@ -145,6 +145,7 @@ def test_a_pulled_draft_is_only_submitted_when_it_is_taken_over(run, approved, c
     assert Review.objects.open().get().version == "1.1"
 
 
+@pytest.mark.long("authoring")
 def test_a_colleagues_broken_draft_does_not_block_the_plan(run, approved, colleague):
     draft = revisions.start_draft(approved, by=colleague)
     save_section(draft, "parties", [], by=colleague, if_match=draft.etag)
@@ -174,7 +175,7 @@ def write_description(files):
         Path(path).write_bytes(text.encode())
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_description_replaces_a_colleagues_edit_only_with_force(run, ann, colleague, file_host):
     write_description(PAYMENTS)
     run("sync orders-to-payments api")
@@ -219,7 +220,7 @@ def test_sync_names_its_questions_and_takes_their_answers(run):
     assert "takes no option" in run("sync orders-to-payments --topic stock", 2)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_description_comes_with_its_record(run):
     Path("api.json").write_text(json.dumps(describe_call()))
     option = "--description orders-to-payments=api.json"
@@ -261,7 +262,7 @@ def test_a_file_never_undoes_what_was_approved_elsewhere(run, ann, sign):
     assert "is not what pull wrote" in run("plan integrations", 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_base_is_renewed_by_pull_and_may_be_left_out(run, ann, sign):
     approve_in_console(ann, sign, CONNECT, 900)
     first_text = FILE.read_text()
@@ -273,7 +274,7 @@ def test_a_base_is_renewed_by_pull_and_may_be_left_out(run, ann, sign):
     assert "connect_ms: 900 -> 700" in run("plan integrations")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_copy_of_a_file_does_not_undo_what_a_colleague_applied(run, colleague, sign, monkeypatch):
     first_text = FILE.read_text()
     edit("connect_ms: 500", "connect_ms: 400")
@@ -284,7 +285,7 @@ def test_a_copy_of_a_file_does_not_undo_what_a_colleague_applied(run, colleague,
     assert "would undo" in run("plan integrations", 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_file_of_a_draft_knows_the_version_before_it(run, ann, sign):
     for old, new in (("500", "400"), ("400", "300"), ("300", "200")):
         edit(f"connect_ms: {old}", f"connect_ms: {new}")
@@ -294,7 +295,7 @@ def test_a_file_of_a_draft_knows_the_version_before_it(run, ann, sign):
     assert Revision.objects.get(state="draft").record.contracts[0].policy.timeouts.connect_ms == 200
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_claim_of_the_same_meaning_only_passes_new_words(run, ann, sign):
     document = sample_data.build_document()
     columns = [{"name": "side", "description": "1 = debit, 2 = credit"}]
@@ -311,7 +312,7 @@ def test_the_claim_of_the_same_meaning_only_passes_new_words(run, ann, sign):
     run("diff integrations --fail-on breaking --same-meaning", 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("suffix", [".yaml", ".json"])
 def test_pull_gives_a_file_that_was_written_by_hand_its_base(run, ann, sign, suffix):
     text = json.dumps(sample_data.DOCUMENT) if suffix == ".json" else f"---\n# ours\n{yaml.dump(sample_data.DOCUMENT)}"

@@ -12,7 +12,7 @@ from registry.services.authoring import revisions
 from tests import states
 from tests.registry.services.authoring.described_api import API, submit
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("authoring")
 
 
 def build_proto(service, package="gate.v1"):

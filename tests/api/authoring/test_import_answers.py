@@ -67,7 +67,7 @@ def choose_answers(questions):
     return parameters, fields
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("is_answered", [False, True])
 @pytest.mark.parametrize("name", [*FILES, *SAMPLES])
 def test_the_console_and_the_api_give_the_same_record(ann, catalog, client_for, name, is_answered):

@@ -86,7 +86,7 @@ def list_warnings(revision=None):
     return [finding for finding in findings if finding.code == "secret-in-description"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_key_of_each_issuer_is_an_error_in_any_sentence():
     texts = [sentence.format(key) for seed, sentence in enumerate(SENTENCES) for key in make_keys(seed)]
     accepted = [purpose for purpose in texts if not is_refused({"overview": {"purpose": purpose}})]
@@ -137,7 +137,7 @@ def test_lint_finds_the_key_of_each_issuer_in_a_description(draft, ann, client_f
     assert plan(client, draft.document, describe_api(" ".join(ORDINARY))) == []
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("way", ["console", "api", "utf-16", "archive"])
 def test_a_key_in_a_description_needs_a_justification(draft, ann, client_for, monkeypatch, way):
     # The errors of an imported contract are not the subject here.
@@ -167,7 +167,7 @@ def test_a_key_in_a_description_needs_a_justification(draft, ann, client_for, mo
     assert f"needs a justification: {warning.message}" in response.text
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_only_a_new_or_changed_description_is_asked_about(draft, ann, sign, client_for, monkeypatch):
     monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
     client, keys = client_for(ann), make_keys()

@@ -75,6 +75,7 @@ def test_agent_finds_checks_and_saves_a_draft_through_the_command(live_server, a
         assert agent.call("save_draft", integration="fresh", record="name: Fresh", state="new")["action"] == "create"
 
 
+@pytest.mark.long("authoring")
 def test_refusals_reach_the_agent_with_their_reason(live_server, approved, ann, monkeypatch):
     monkeypatch.setenv("NO_PROXY", "*")
     secrets = [tokens.issue_personal(name="agent", person=ann, by=ann, is_read_only=True)[1]]

@@ -74,6 +74,7 @@ def test_plan_sync_and_review_agree(pair, integration, ann, sign, client_for, mo
     assert sign_in(ann).get(f"/integrations/{SLUG}/review/").context["verdict"].name == expected
 
 
+@pytest.mark.long("authoring")
 def test_a_new_integration_keeps_its_description(ann, client_for):
     client, request = client_for(ann), build_request(describe_call(), "api.json", [])
     assert post(client, "apply", request)["action"] == "create"

@@ -28,6 +28,7 @@ def document(catalog):
     return document
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("file_format", "is_rewording"), [("csv", True), ("fixed_width", False)])
 def test_a_fields_new_description_is_not_compared(document, client_for, ann, sign, file_format, is_rewording):
     document["contracts"][1]["definition"]["file_format"] = file_format

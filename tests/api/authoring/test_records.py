@@ -148,7 +148,7 @@ def test_invalid_new_integration_reports_the_field(
     assert all(error["fix"] for error in response.json()["errors"])
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_list_is_filtered_and_paged(integration: Integration, ann: Person, client_of_ann: CheckedClient) -> None:
     for number in range(1, 6):
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", by=ann)

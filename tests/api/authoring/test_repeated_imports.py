@@ -210,6 +210,7 @@ def test_the_same_file_can_leave_its_url_out(integration, ann, client_for):
     assert load_contract().base_urls == ()
 
 
+@pytest.mark.long("importing")
 def test_a_later_file_has_the_earlier_encoding(integration, ann, client_for):
     def describe(summary):
         return describe_pets("TEXT").replace("TEXT", summary).encode("cp1250")
@@ -255,6 +256,7 @@ def build_timeout(operation):
     return {"operation": operation, "timeouts": {"read_ms": 700}}
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("way", ["console", "sync"])
 def test_a_write_with_its_own_timeout_is_guarded_when_it_loses_its_key(integration, ann, client_for, way):
     sync(client_for(ann), describe_writes(dict.fromkeys(PAYOUTS, KEY)))
@@ -269,6 +271,7 @@ def test_a_write_with_its_own_timeout_is_guarded_when_it_loses_its_key(integrati
     assert (policy.idempotent, policy.retry.max_retries, policy.timeouts.read_ms) == (False, 0, 700)
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("way", ["console", "sync"])
 @pytest.mark.parametrize("only", ["GET /cats,GET /dogs", "/cats,/dogs", "GET /cats"])
 def test_a_chosen_operation_stays_chosen_when_it_moves(integration, ann, client_for, way, only):

@@ -14,7 +14,7 @@ SLUG = "orders-to-payments"
 MOVED = json.dumps(sample_data.build_document()).replace("payments.example.com/v1", "payments.example.com/v2")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_api_and_the_review_give_one_verdict(approved, ann, client_for):
     client = client_for(ann)
     expected_verdicts = dict.fromkeys((None, "compare", "ignore"), "not_compared")

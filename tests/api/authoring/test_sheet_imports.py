@@ -76,7 +76,7 @@ def load_everything():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(("sheet", "answers"), CASES.values(), ids=CASES)
 def test_the_console_and_the_api_store_the_same(ann, ada, client_for, sheet, answers):
     ann.groups.add(*ada.groups.all())

@@ -102,6 +102,7 @@ def test_a_refused_value_creates_no_item(client, values):
     assert Revision.objects.get().document == build_document()
 
 
+@pytest.mark.long("authoring")
 def test_the_etag_and_the_state_are_checked(client, draft):
     assert client.patch(DRAFT, {"values": {}}, JSON).status_code == 428
     patch(client, {CONNECT: 450})
@@ -118,6 +119,7 @@ def test_a_changed_spelling_of_an_etag_names_the_same_state(next_draft, client, 
     assert client.delete(DRAFT, headers=headers).status_code == 412
 
 
+@pytest.mark.long("authoring")
 def test_an_answer_follows_a_new_name_and_ends_with_a_value(client):
     assert patch(client, {CONNECT: None, "answers": UNKNOWN}).json()["answers"] == UNKNOWN
     renamed = CONNECT.replace("payments-api", "pay")
@@ -125,7 +127,7 @@ def test_an_answer_follows_a_new_name_and_ends_with_a_value(client):
     assert "answers" not in patch(client, {renamed: 450}).json()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("others", [[], [{"about": "contracts[gone].name", "kind": "none"}]])
 def test_a_saved_answer_beside_its_value_is_not_shown(next_draft, client, ann, others):
     answers = UNKNOWN + others
@@ -138,7 +140,7 @@ def test_a_saved_answer_beside_its_value_is_not_shown(next_draft, client, ann, o
     assert "500" in page and "ask the vendor" not in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_only_a_new_warning_needs_a_justification(client, sign):
     patch(client, {"contracts[payments-api].policy.retry.jitter": "none"})
     first = send(client, "post", {"change_note": "First", "justification": "One caller"}, f"{DRAFT}/submit").json()

@@ -36,7 +36,7 @@ def get_with_few_queries(client: CheckedClient, address: str) -> Any:
     return response.json()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_topics_are_listed_filtered_and_paged(by_ann: CheckedClient) -> None:
     page = get_with_few_queries(by_ann, TOPICS)
     assert [row["name"] for row in page["items"]] == ["a/b c", "orders.events"]

@@ -244,7 +244,7 @@ def test_the_url_of_a_chat_is_never_returned(admin):
     assert Webhook.objects.get().sealed_url != sealed_url
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_source_is_read_only_by_agreement_and_deleted_only_without_messages(draft, admin, ann):
     topics = [{"name": "orders.events", "kind": "topic"}]
     draft = save_section(draft, "topics", topics, by=ann, if_match=draft.etag)

@@ -30,6 +30,7 @@ def submit(draft, machine, ada, **fields):
     return client.post(SUBMIT, {"change_note": "First", **fields}, "application/json", headers={"If-Match": draft.etag})
 
 
+@pytest.mark.long("authoring")
 def test_the_owner_signs_as_author_of_what_a_machine_submits(draft, machine, ada, ann, sign):
     assert submit(draft, machine, ada).status_code == 201
     review = Review.objects.get()

@@ -13,6 +13,7 @@ pytestmark = pytest.mark.programs
 SETTINGS = "/api/v1/settings/orders-to-payments"
 
 
+@pytest.mark.long("authoring")
 def test_a_service_polls_waits_and_follows(nginx_url, front, token, release, zoe, caplog):
     front.wait_for_sync()
     headers = {"Authorization": f"Bearer {token}"}

@@ -77,7 +77,7 @@ def send(release, issue_service_token):
     return send_report
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_each_message_counts_once_despite_restarts_and_late_repeated_or_empty_reports(send, ann):
     random, reports = Random(1), []
     handled: Counter[str] = Counter()
@@ -94,14 +94,14 @@ def test_each_message_counts_once_despite_restarts_and_late_repeated_or_empty_re
     assert [cell.text for cell in cells] == [GROUP, *(str(handled[outcome]) for outcome in OUTCOMES)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_an_old_unknown_process_counts_from_its_first_report(send):
     for processed in (1_000, 1_002):
         send({**NAMES, "processed": processed}, age_s=200_000)
     assert MessageHour.objects.get().processed == 2
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_an_hour_keeps_the_time_of_its_last_dead_letter(send):
     send({**NAMES, "processed": 1})
     assert MessageHour.objects.get().dead_at is None
@@ -111,7 +111,7 @@ def test_an_hour_keeps_the_time_of_its_last_dead_letter(send):
     assert MessageHour.objects.get(dead=1).dead_at == dead_at
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_names_outside_the_record_get_no_rows_of_their_own(send):
     pairs = [(TOPIC, "a"), (TOPIC, "b"), (TOPIC, "b"), ("other", GROUP), (TOPIC, "x" * 301)]
     answer = send(*({"topic": topic, "group": group, "dead": 1} for topic, group in pairs))
@@ -119,7 +119,7 @@ def test_names_outside_the_record_get_no_rows_of_their_own(send):
     assert list(MessageHour.objects.values_list("topic", "consumer_group", "dead")) == [(TOPIC, "", 2)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_deduplication_only_holds_while_the_signed_group_processes_messages(send, release):
     assert find_promise(release, "deduplication")[0] == "not_set_up"
     send()
@@ -141,7 +141,7 @@ def test_deduplication_only_holds_while_the_signed_group_processes_messages(send
     assert not MessageHour.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_only_an_older_sdk_of_the_reader_is_said_to_ignore_the_retries(send, release, ann):
     assert send()["accepts_messages"]
     assert "accepts_messages" not in send(system="payment-service", features="")
@@ -174,7 +174,7 @@ def test_only_a_client_that_asks_is_told_to_report_its_state(send):
     assert send(features="consumer-state")["accepts_consumer_state"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_one_stuck_process_shows_beside_a_healthy_one_until_it_is_silent(send, ann):
     def read_overview(environment="production"):
         return text(sign_in(ann).get(f"/integrations/{SLUG}/", {"environment": environment}))
@@ -188,7 +188,7 @@ def test_one_stuck_process_shows_beside_a_healthy_one_until_it_is_silent(send, a
     assert "Stuck" not in read_overview()
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_consumer_that_recovers_is_in_doubt_for_two_minutes(send, release):
     send({**NAMES, "postponed": 9, "stuck_seconds": 30, "stuck_on": "a_later_cause"})
     assert find_promise(release, "progress") == (
@@ -202,7 +202,7 @@ def test_a_consumer_that_recovers_is_in_doubt_for_two_minutes(send, release):
     assert "progress" not in [promise.kind for promise in check_promises(evidence.record, evidence, two_minutes_later)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("groups", [["billing", "mailer"]])
 @pytest.mark.parametrize("causes", [("database", "database"), ("database", "handler")])
 def test_stuck_groups_are_named_as_broken_now_also_behind_other_failures(send, ann, groups, causes, monkeypatch):
@@ -220,7 +220,7 @@ def test_stuck_groups_are_named_as_broken_now_also_behind_other_failures(send, a
         assert words in on_overview
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_the_owners_hear_once_of_a_long_wait_while_other_messages_flow(send, release, ann):
     Integration.objects.update(owner=ann)
 
@@ -244,7 +244,7 @@ def test_the_owners_hear_once_of_a_long_wait_while_other_messages_flow(send, rel
     assert [event.kind for event in events] == ["consumer.stuck", "consumer.recovered"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_wait_outside_production_is_told_to_nobody(send, release):
     announcing.announce()
     send({**NAMES, "postponed": 20, "stuck_seconds": 90, "stuck_on": "database"})
@@ -253,13 +253,13 @@ def test_a_wait_outside_production_is_told_to_nobody(send, release):
     assert not Disruption.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_signed_dead_letter_queue_is_not_said_to_be_unsigned(send, release):
     send({**NAMES, "postponed": 9, "stuck_seconds": 30, "stuck_on": "dead_letter"})
     assert find_promise(release, "progress")[1].endswith("a failed message can't be put into a dead-letter queue")
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("groups", [[GROUP, "billing"]])
 def test_the_retries_only_hold_while_each_signed_group_reports(send, release):
     send({**NAMES, "group": "billing", "processed": 1}, age_s=5)

@@ -38,7 +38,7 @@ def schedule_confirmed(client, later):
     return send(client, "schedules", **later, plan=read_plan(client, "schedule", **later)["digest"]).json()["id"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_rolled_back_version_is_published_with_a_current_plan(client, client_for, oncall):
     stale = read_plan(client, "publish", **VERSION)["digest"]
     send(client_for(oncall), "overrides", environment="production", patch=PATCH, reason="Down")
@@ -48,7 +48,7 @@ def test_a_rolled_back_version_is_published_with_a_current_plan(client, client_f
     assert (release["kind"], release["revision"], release["number"]) == ("published", "1.1", 5)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_schedule_runs_at_its_time_in_any_zone(client, later):
     plan = read_plan(client, "schedule", **later)
     assert plan["settings_when_due"]["contracts"]["payments-api"]["timeouts"]["total_ms"] == 9_000
@@ -63,7 +63,7 @@ def test_a_schedule_runs_at_its_time_in_any_zone(client, later):
     assert (schedule["state"], schedule["release"]) == ("released", 4)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_the_plan_and_the_step_refuse_the_same_times(client, later):
     for due_at in ("", "soon", later["due_at"][:19], "2020-01-01T00:00:00Z", "9999-12-31T23:59:59-10:00"):
         assert read_plan(client, "schedule", **VERSION, due_at=due_at)["errors"][0]["pointer"] == "due_at"
@@ -85,7 +85,7 @@ def test_a_plan_cancels_only_the_schedule_that_it_names(client, later):
     assert client.get(f"{DETAIL}/board").json()["environments"][-1]["scheduled"]["id"] == second
 
 
-@pytest.mark.long("releases")
+@pytest.mark.slow
 def test_an_administrator_cancels_only_the_schedule_of_a_leaver(client, later, client_for, ada, zoe):
     path = f"schedules/{schedule_confirmed(client, later)}/cancel"
     administrator = client_for(ada)

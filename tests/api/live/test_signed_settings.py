@@ -94,7 +94,7 @@ def test_head_returns_the_same_headers_as_get(release: Release, service: Checked
     assert service.head(ADDRESS, headers={"If-None-Match": release.etag}).status_code == 304
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_foreign_integration_looks_like_a_missing_integration(
     draft: Revision, ann: Person, sign: Any, foreign: str
 ) -> None:
@@ -118,7 +118,7 @@ def test_the_newest_release_is_served(release: Release, service: CheckedClient, 
     assert service.get(ADDRESS)["ETag"] == newer.etag
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_system_that_left_is_not_served_an_older_release(
     approved: Integration, service: CheckedClient, ann: Person, ada: Person, sign: Any
 ) -> None:

@@ -151,6 +151,7 @@ def test_unreadable_request_returns_400_with_a_message(service: Client, body: st
     assert not InstanceReport.objects.exists()
 
 
+@pytest.mark.long("releases")
 @pytest.mark.programs
 def test_real_envoy_applies_clusters_and_routes(
     transactional_db: None, live_server: Any, approved: Integration, issue_service_token: TokenFactory, tmp_path: Path

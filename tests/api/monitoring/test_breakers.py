@@ -55,6 +55,7 @@ def test_a_half_open_breaker_counts_until_the_provider_is_back(
     assert scrape_metrics(client)[GAUGE] == expected
 
 
+@pytest.mark.long("monitoring")
 def test_a_silent_open_breaker_leaves_the_value_unknown_until_calls_succeed(catalog: Catalog, client: Client) -> None:
     report(catalog, "one", "open", silent=3)
     report(catalog, "two", "closed")

@@ -38,6 +38,7 @@ def list_ids(client):
     return [test["id"] for test in client.get(f"{API}/failed-tests").json()["items"]]
 
 
+@pytest.mark.long("monitoring")
 def test_a_renamed_test_stays_failed_until_it_is_dismissed(owner):
     assert "A renamed or deleted test stays failed" in read_check(owner)["fix"]
     [test] = owner.get(f"{API}/failed-tests").json()["items"]

@@ -66,6 +66,7 @@ def test_the_file_of_a_real_run_is_reported(run, tmp_path, capsys):
     assert ScenarioResult.objects.get(outcome="failed").detail == "test_shop: test_provider_returns_500[0]"
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("codec", "name"), [("utf-8-sig", "UTF-8"), ("utf-16", "UTF-16"), ("latin-1", "ISO-8859-1")])
 def test_a_large_file_is_read_in_its_encoding(run, tmp_path, codec, name):
     (tmp_path / "a.xml").write_text(f'<?xml version="1.0" encoding="{name}"?>{PASSING}' + " " * 3_000_000, codec)

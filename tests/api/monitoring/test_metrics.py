@@ -55,7 +55,7 @@ def test_an_open_review_has_an_age(review: Review, client: Client) -> None:
     assert 0 < samples["registry_reviews_oldest_open_seconds{}"] <= time.time() - review.submitted_at.timestamp()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_metrics_report_dead_letters_and_ledger_imbalance(approved: Integration, ops: Person, client: Client) -> None:
     broker = letters.create_broker(Environment.objects.get(slug="production"))
     source = letters.create_source(approved, broker, by=ops, place="orders.dead", depth=7, looked_at=timezone.now())
@@ -76,7 +76,7 @@ def test_metrics_report_dead_letters_and_ledger_imbalance(approved: Integration,
     assert scrape_metrics(client)["registry_ledger_imbalance{}"] == 2
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_metrics_report_the_age_of_the_ledger_check(approved: Integration, ops: Person, client: Client) -> None:
     hour_ago = timezone.now() - timedelta(hours=1)
     broker = letters.create_broker(Environment.objects.get(slug="production"))
@@ -100,7 +100,7 @@ def test_scrape_does_not_query_dead_letter_tables(approved: Integration, client:
     assert not re.search(r"registry_(deadletter|ledger)\b", sql)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_reads_of_settings_are_counted_by_result(
     approved: Integration, client: Client, issue_service_token: TokenFactory
 ) -> None:
@@ -186,7 +186,7 @@ def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
     assert 'registry_settings_requests_total{result="sent"} 4.0' in process.stdout
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_metrics_report_worker_silence(db: None, client: Client) -> None:
     cache.set(heartbeats.TASKS, time.time() - 90, None)
     assert 90 <= scrape_metrics(client)["registry_worker_silent_seconds{}"] < 120

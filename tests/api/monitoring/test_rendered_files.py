@@ -80,7 +80,7 @@ class TestRecordWithAlerts:
         document["contracts"][0]["policy"].setdefault("circuit_breaker", {})["alert_after_seconds"] = 17
         return document
 
-    @pytest.mark.slow
+    @pytest.mark.long("monitoring")
     def test_the_breaker_alert_has_the_delay_of_the_contract(
         self, approved: Integration, reader: CheckedClient
     ) -> None:

@@ -32,7 +32,7 @@ def add_note(draft, by):
     return save_section(draft, "notes", [NOTE], by=by, if_match=draft.etag)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_note_shows_its_picture_in_the_document_the_preview_and_the_review(draft, ann):
     assert "flow.png is attached" in text(attach(ann, {"flow.png": PNG}))
     states.submit(add_note(draft, ann), by=ann)
@@ -90,7 +90,7 @@ def test_a_replaced_file_changes_the_hash_of_the_record(draft, ann):
     assert (len(hashes), len(draft.record.attachments)) == (2, 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_evidence_contains_attachments_and_notices_a_replaced_one(draft, ann, sign, tmp_path):
     attach(ann, {"flow.png": PNG})
     sign(states.submit(add_note(draft, ann), by=ann))

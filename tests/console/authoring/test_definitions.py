@@ -43,7 +43,7 @@ def read(client: Client) -> str:
     return browsing.text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": PROTO}})
     page_text = read(browser)

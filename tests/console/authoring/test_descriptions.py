@@ -53,7 +53,7 @@ def test_a_broken_file_of_a_folder_is_shown_and_nothing_is_kept(integration, ann
     assert not Upload.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_host):
     client, form_data = (
         sign_in(ann),
@@ -75,7 +75,7 @@ def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_hos
     assert not FollowedSource.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.usefixtures("catalog")
 def test_administrator_and_architect_each_import_their_part_of_a_sheet(ada, ann):
     for person, counts in ((ada, (4, 0)), (ann, (2, 2)), (ann, (0, 2))):

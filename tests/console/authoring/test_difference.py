@@ -54,11 +54,13 @@ def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Clie
     assert text(page).lower().count("worst-case time per call 6.6 s → 10 s") == 1
 
 
+@pytest.mark.long("authoring")
 def test_unchanged_blocks_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
     assert "checkout@example.com" not in text(by_ann.get(DIFF))
     assert "checkout@example.com" in text(by_ann.get(DIFF, {"show": "all"}))
 
 
+@pytest.mark.long("authoring")
 def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by_ann: Client) -> None:
     reviews.withdraw(review, by=ann, reason="One thing more")
     draft = Revision.objects.get(pk=review.revision_id)

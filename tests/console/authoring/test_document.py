@@ -3,6 +3,7 @@
 import re
 from typing import get_args
 
+import pytest
 from django.test import Client
 from django.urls import reverse
 
@@ -57,6 +58,7 @@ def list_headings(page: str) -> list[str]:
     return [" ".join(re.sub(r"<[^>]+>", "", heading).replace("&amp;", "&").split()) for heading in numbered]
 
 
+@pytest.mark.long("authoring")
 def test_headings_follow_the_templates_chapters_with_the_policy_first(
     client: Client, ann: Person, draft: Revision
 ) -> None:
@@ -90,6 +92,7 @@ def test_only_editors_can_add_what_is_unused(ann: Person, mallory: Person, appro
     assert not parse(client.get(DESIGN, {"revision": "1.0"}).content).select(add_line)
 
 
+@pytest.mark.long("authoring")
 def test_systems_appear_by_their_current_names(client: Client, ann: Person, draft: Revision) -> None:
     saga = {"orchestrator": "order-service", "steps": [{"name": "Pay", "service": "payment-service"}]}
     draft = save_section(draft, "saga", saga, by=ann, if_match=draft.etag)
@@ -115,6 +118,7 @@ def test_approved_document_names_all_five_signers(client: Client, ann: Person, a
     ]
 
 
+@pytest.mark.long("authoring")
 def test_draft_marks_missing_values_and_signatures(client: Client, ann: Person, draft: Revision) -> None:
     page = get_document_page(client, ann)
     assert parse(page).select(".is-blank")
@@ -122,11 +126,13 @@ def test_draft_marks_missing_values_and_signatures(client: Client, ann: Person, 
     assert parse(page).select(".remark")
 
 
+@pytest.mark.long("authoring")
 def test_edit_button_is_shown_only_to_editors(client: Client, ann: Person, mallory: Person, draft: Revision) -> None:
     assert "?edit=" in get_document_page(client, ann)
     assert "?edit=" not in get_document_page(client, mallory)
 
 
+@pytest.mark.long("authoring")
 def test_a_draft_is_started_from_the_page_of_an_approved_revision(
     client: Client, ann: Person, approved: Integration
 ) -> None:
@@ -166,6 +172,7 @@ def test_an_approver_publishes_in_an_environment_added_after_the_approval(
     assert "Publish 1.0" not in client.get(live).content.decode()
 
 
+@pytest.mark.long("authoring")
 def test_invalid_release_requests_publish_nothing(client: Client, approved: Integration, zoe: Person) -> None:
     client.force_login(zoe)
     release = reverse("release", args=[approved.slug])
@@ -175,6 +182,7 @@ def test_invalid_release_requests_publish_nothing(client: Client, approved: Inte
     assert Release.objects.count() == 3
 
 
+@pytest.mark.long("authoring")
 def test_todays_contact_stands_beside_the_signed_one(client: Client, ann: Person, approved: Integration) -> None:
     System.objects.filter(slug="payment-service").update(contact="#new-channel")
     parties = parse(get_document_page(client, ann)).find(id="block-parties")

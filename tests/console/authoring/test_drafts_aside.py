@@ -192,7 +192,7 @@ def test_a_review_returns_with_its_comments_and_signers_see_what_changed(ann, be
     assert not any(offer.carries for offer in permissions.list_role_offers(cora, review))
 
 
-@pytest.mark.long("authoring")
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["take up", "restore"])
 def test_an_editor_can_approve_the_urgent_change_but_not_their_own_text(approved, ann, zoe, sign, way):
     draft = write_draft({"overview.project": "Tills"}, ann)
@@ -295,7 +295,7 @@ def test_change_shows_what_the_environment_serves_and_all_that_it_gets(ann, bea,
     assert "500 ms → 300 ms" in above_button and "→ 15 s" in above_button
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_text_that_was_withheld_meanwhile_does_not_return(ann, ada, bea):
     putting_aside.put_aside(write_draft({"overview.purpose": "Charges Quillfeather.", TOTAL: 15_000}, bea), by=ann)
     acts.withhold("Quillfeather", reason="A customer", by=ada)
@@ -322,7 +322,7 @@ def test_the_only_version_is_not_put_aside(draft, ann):
         putting_aside.put_aside(draft, by=ann)
 
 
-@pytest.mark.long("authoring")
+@pytest.mark.slow
 def test_refusals(approved, ann, mallory, sign, monkeypatch):
     draft = write_draft({TOTAL: 14_000}, ann)
     with pytest.raises(NotAllowed):

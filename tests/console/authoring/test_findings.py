@@ -39,6 +39,7 @@ def pair(integration: Integration, ann: Person) -> Integration:
     return integrations.create(name="Shop to orders", slug="shop-to-orders", document=document, by=ann)
 
 
+@pytest.mark.long("authoring")
 def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration) -> None:
     surveys.run()
     page = by_ann.get(FINDINGS)
@@ -82,6 +83,7 @@ def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: sample_
     assert (len(first.rows), len(second.rows), second.next) == (50, 2, "")
 
 
+@pytest.mark.long("authoring")
 def test_cross_integration_finding_appears_in_document_submission_and_review(
     by_ann: Client, pair: Integration, ann: Person
 ) -> None:
@@ -104,6 +106,7 @@ def test_cross_integration_finding_appears_in_document_submission_and_review(
     assert link in markup(frozen)
 
 
+@pytest.mark.long("authoring")
 def test_review_with_legacy_findings_is_rendered(
     by_ann: Client, review: Review, without_triggers: Callable[[str], None]
 ) -> None:

@@ -66,7 +66,7 @@ class Walk:
         self.screens.append(page.request["PATH_INFO"])
 
 
-@pytest.mark.long("authoring")
+@pytest.mark.slow
 @pytest.mark.parametrize("provider", [{"provider_team": "Treasury"}, {"is_external": "on"}], ids=["own", "vendor"])
 @pytest.mark.parametrize("review_mode", ["alone", "one_approver"])
 def test_an_openapi_file_is_submitted_in_four_screens_with_nothing_typed_twice(db, review_mode, provider):

@@ -27,7 +27,7 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by_ann: Client) -> None:
     page = text(by_ann.get(HISTORY)).replace(" ,", ",")
     expected = (
@@ -41,7 +41,7 @@ def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by
     assert positions == sorted(positions)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_an_environment_shows_its_roll_backs_and_overrides(
     second: Integration, by_ann: Client, zoe: Person, oncall: Person
 ) -> None:
@@ -99,6 +99,7 @@ def test_a_breaking_draft_is_marked(approved: Integration, ann: Person, by_ann: 
     assert "1.1 is a draft Compare with 1.0 Started by Ann Archer Saved just now 1 change Breaking" in page
 
 
+@pytest.mark.long("authoring")
 def test_any_two_versions_are_compared_without_javascript(second: Integration, by_ann: Client) -> None:
     assert "From 1.2 1.1 1.0 to 1.2 1.1 1.0 Compare" in text(by_ann.get(HISTORY))
     assert by_ann.get(f"{BASE}/diff/?from=1.1&to=1.2").status_code == 200
@@ -137,6 +138,7 @@ def test_restore_creates_a_draft_and_opens_it(second: Integration, by_ann: Clien
     assert Integration.objects.get(pk=second.pk).current.document == sample_data.build_document()  # type: ignore[union-attr]
 
 
+@pytest.mark.long("authoring")
 def test_restore_does_not_overwrite_concurrent_edits(second: Integration, ann: Person, by_ann: Client) -> None:
     draft = revisions.start_draft(second, by=ann)
     draft = save_section(draft, "overview", {"purpose": "Other."}, by=ann, if_match=draft.etag)
@@ -156,6 +158,7 @@ def test_restore_does_not_overwrite_concurrent_edits(second: Integration, ann: P
     )
 
 
+@pytest.mark.long("authoring")
 def test_restore_without_valid_sections_is_refused(second: Integration, by_ann: Client) -> None:
     response = by_ann.post(f"{RESTORE}?from=1.0", {})
     assert (response.status_code, "Choose at least one section." in text(response)) == (400, True)
@@ -190,6 +193,7 @@ def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Cli
     assert "is the approved version" not in text(by_ann.get(f"{BASE}/design/"))
 
 
+@pytest.mark.long("authoring")
 def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, cora: Person, by_ann: Client) -> None:
     revisions.start_draft(second, by=ann)
     assert "Your edits go into draft 1.3. Version 1.2 stays live in Production." in text(by_ann.get(DESIGN))

@@ -40,7 +40,7 @@ def list_names(response: Any) -> list[str]:
 # --- filters and order -------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_list_is_filtered_by_tag_and_owner(by_ann: Client, feeds: list[Integration], cora: Person) -> None:
     by = Person.objects.get(username="ann")
     labels.tag([feeds[0].pk], ["pci"], by=by)
@@ -247,7 +247,7 @@ def test_label_preview_query_count_is_constant(by_ann: Client, ann: Person) -> N
             by_ann.get(LABELS, {"act": "tag", "chosen": slugs})
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("odd", ODD, ids=range(len(ODD)))
 def test_unusual_input_causes_no_server_error(by_ann: Client, feeds: list[Integration], odd: str) -> None:
     for name in ("act", "chosen", "query", "keys", "all"):

@@ -134,7 +134,7 @@ def test_going_back_keeps_the_form_and_the_file(browser):
     assert (fields["provider"], fields["start"], fields["upload"]) == ("Bank", "rest", str(Upload.objects.get().pk))
 
 
-@pytest.mark.long("importing")
+@pytest.mark.slow
 def test_a_wrong_format_keeps_the_answers(browser):
     page = upload_file(browser, STOCK, consumer="Till", consumer_team="Checkout", provider="Bank", is_external="on")
     create(browser, resubmit(browser, resubmit(browser, page, format="proto"), format="openapi"))

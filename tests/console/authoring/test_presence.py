@@ -42,6 +42,7 @@ def get_presence_text(body: dict[str, Any]) -> str:
     return " ".join(re.sub("<[^>]+>", " ", body["others"]).split())
 
 
+@pytest.mark.long("authoring")
 def test_presence_shows_other_editors_and_their_sections(
     browser: Client, draft: Revision, ben: Person, settings: Settings
 ) -> None:

@@ -94,6 +94,7 @@ def test_invalid_yaml_is_redisplayed_with_a_fix(
     assert load_document(integration) == before
 
 
+@pytest.mark.long("authoring")
 def test_concurrent_yaml_saves_are_merged_by_field(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
@@ -164,6 +165,7 @@ def test_editor_without_a_draft_offers_to_start_a_draft(
     assert "Start a draft" in client.get(YAML).content.decode()
 
 
+@pytest.mark.long("authoring")
 def test_editor_links_to_the_open_review(browser: Client, review: Review) -> None:
     page = browser.get(YAML).content.decode()
     assert "is in review" in page
@@ -191,6 +193,7 @@ def test_query_count(browser):
         assert browser.get(YAML).status_code == 200
 
 
+@pytest.mark.long("authoring")
 def test_conflict_is_shown_again_after_another_concurrent_save(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:

@@ -43,7 +43,7 @@ def test_a_value_has_one_spelling_and_an_ambiguous_one_is_refused(kind, typed, s
     assert Definition("a", "A", kind, ["Gold"]).normalize(typed) == stored
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_typed_value_reaches_the_document_lists_exports_and_the_api(draft, budget, ann):
     integrations.create(name="Payroll", slug="payroll", by=ann)
     type_budget(ann, "1 200")
@@ -57,6 +57,7 @@ def test_a_typed_value_reaches_the_document_lists_exports_and_the_api(draft, bud
     assert summary["custom_fields"] == {"budget": "1200"}
 
 
+@pytest.mark.long("authoring")
 def test_a_value_of_the_wrong_type_is_saved_and_reported(draft, budget, ann):
     type_budget(ann, "a lot")
     draft.refresh_from_db()
@@ -64,7 +65,7 @@ def test_a_value_of_the_wrong_type_is_saved_and_reported(draft, budget, ann):
     assert "Yearly budget is not a valid number." in [finding.message for finding in revisions.list_findings(draft)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("maximum", "finding_count"), [(999, 1), (5_000, 0)])
 def test_a_house_rule_reads_a_custom_field(draft, budget, ann, maximum, finding_count):
     type_budget(ann, "1200")
@@ -80,6 +81,7 @@ def test_a_sheet_fills_a_custom_field_by_its_name():
     assert integration.document["overview"]["custom_fields"] == [{"name": "budget", "value": "1200.5"}]
 
 
+@pytest.mark.long("authoring")
 def test_a_field_of_systems_is_defined_filled_and_deleted_in_the_console(catalog, ada):
     browser, editor = sign_in(ada), "/systems/order-service/edit/"
     definition = {"name": "Tier", "slug": "tier", "subject": "system", "kind": "choice", "choices": "Gold\r\nSilver"}
@@ -93,7 +95,7 @@ def test_a_field_of_systems_is_defined_filled_and_deleted_in_the_console(catalog
     assert System.objects.get(slug="order-service").custom_fields == {}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("is_required", [False, True])
 def test_a_system_keeps_a_choice_that_was_renamed(catalog, ada, is_required):
     browser, editor = sign_in(ada), "/systems/order-service/edit/"

@@ -81,6 +81,7 @@ def test_a_new_entry_gets_a_short_name_and_never_replaces_another(by_ada, model)
     assert model.objects.get(slug="gift-cards").name == "Gift Cards"
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("model", "used"), [(System, "order-service"), (Team, "checkout"), (Environment, "staging")])
 def test_only_an_unused_entry_can_be_deleted(approved, by_ada, model, used):
     noun = model.__name__.lower()
@@ -150,6 +151,7 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
+@pytest.mark.long("authoring")
 def test_system_page_shows_both_roles_topics_events_and_tokens(
     by_ann: Client, approved: Integration, ann: Person, ada: Person, catalog: sample_data.Catalog
 ) -> None:
@@ -202,7 +204,7 @@ def test_team_page_shows_integrations_and_waiting_reviews(
     assert "Reviews waiting" not in text(by_ann.get(reverse("team", args=["platform"])))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_environment_page_shows_current_releases(
     by_ann: Client, approved: Integration, ann: Person, sign: Callable[..., None], zoe: Person, ada: Person
 ) -> None:

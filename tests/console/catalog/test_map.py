@@ -68,6 +68,7 @@ def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Clie
     assert "orders.events sends to mail-service Orders to mail Planned" in page_text
 
 
+@pytest.mark.long("authoring")
 def test_system_focus_lists_direct_and_indirect_dependents(mapped_integration: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{PAGE}?system=payment-service")
     page_text = text(page)
@@ -145,7 +146,7 @@ def test_line_with_several_integrations_links_to_the_list(
     assert f'<li id="{anchor}">' in html
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("query", ["", "?system=payment-service", "?team=payments"])
 def test_map_query_counts(
     mapped_integration: Integration,
@@ -189,6 +190,7 @@ def test_layout_timeout_still_shows_the_list(
     assert "The map as a list: 3 lines" in page_text
 
 
+@pytest.mark.long("authoring")
 def test_a_crash_is_not_reported_as_a_timeout(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
@@ -213,6 +215,7 @@ def test_a_systems_page_leads_to_its_blast_radius(integration: Integration, by_a
     assert f'href="{PAGE}?system=order-service"' in by_ann.get("/systems/order-service/").content.decode()
 
 
+@pytest.mark.long("authoring")
 def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, ann: Person) -> None:
     document = EVENTS | {"topics": [{"name": '"><script>alert(1)</script>', "producer": "order-service"}]}
     integrations.create(name="<script>", slug="odd", document=document, by=ann)

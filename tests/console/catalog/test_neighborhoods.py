@@ -29,6 +29,7 @@ def approve_in_staging(approved, ann, sign, catalog):
     return lambda change: sign(steps.submit_alone(steps.edit(approved.slug, change, ann), ann))
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(
     ("failed", "provider", "consumer"), [(0, "No errors", "No errors"), (100, "Calls to it fail", "Its own calls fail")]
 )
@@ -40,6 +41,7 @@ def test_each_side_says_whether_it_works(approved, ann, failed, provider, consum
     assert f"Order Service {consumer} Depends on" in text(browser.get("/systems/order-service/"))
 
 
+@pytest.mark.long("authoring")
 def test_failures_in_production_are_not_those_of_a_provider_in_staging(approve_in_staging, bank, ann):
     def replace_provider(document):
         document["parties"][1]["system"] = document["contracts"][0]["provider"] = "bank"
@@ -97,6 +99,7 @@ def test_a_limit_is_named_and_keeps_what_fails(approved, ann, monkeypatch, limit
     assert sentence not in text(browser.get(url, {"more": 2_000}))
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("limit", "query"), [("MAX_COUNTED", {}), ("MAX_NEAR", {"system": "Payment Service"})])
 def test_the_map_and_its_export_say_what_they_lack(approved, ann, monkeypatch, limit, query):
     create_call("app", "payment-service", ann)

@@ -22,6 +22,7 @@ def source(broker, cora):
     return first_look.add_source(Membership.objects.get(person=cora, is_lead=True).team, broker, place=DEAD, by=cora)
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("order", [1, -1], ids=["collecting", "counting"])
 def test_an_error_stays_until_the_same_work_succeeds(source, oncall, order):
     work, other_work = (background.collect_all, background.count_depths)[::order]
@@ -51,6 +52,7 @@ def test_dialog_counts_what_still_waits_in_a_queue(source, oncall, mode, is_show
     assert ("18,450 messages not yet collected" in dialog) == is_shown
 
 
+@pytest.mark.long("dead_letters")
 def test_a_slow_source_ends_its_turn_without_a_pause(source, valkey, monkeypatch):
     monkeypatch.setattr(collecting, "BATCH", 2)
     monkeypatch.setattr(collecting, "MAX_TURN", timedelta())
@@ -59,6 +61,7 @@ def test_a_slow_source_ends_its_turn_without_a_pause(source, valkey, monkeypatch
     assert [collecting.collect(source.pk) for _ in range(4)] == [2, 2, 1, 0]
 
 
+@pytest.mark.long("dead_letters")
 def test_the_lead_has_a_task_until_there_is_a_destination(source, cora, paul):
     task = f"Set a destination for {DEAD}"
     assert task in text(sign_in(cora).get("/"))

@@ -29,7 +29,7 @@ def build_url(source: DeadLetterSource, **query: Any) -> str:
     return reverse("letters-all", args=[source.pk], query=query)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_group_is_archived_after_confirming_the_count(source: DeadLetterSource, client: Client) -> None:
     for error in ("TimeoutError", "TimeoutError", "ValueError"):
         group = letters.create_letter(source, error_class=error).group_id
@@ -51,7 +51,7 @@ def test_group_is_archived_after_confirming_the_count(source: DeadLetterSource, 
     assert "None of the selected messages" in text(client.post(url, form_data | {"why": "Again"}))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_bulk_action_above_the_batch_limit_asks_again(
     source: DeadLetterSource, client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -52,7 +52,7 @@ def post(source, by, **fields):
     return client.post(url, form(client.get(url), "conventions") | fields, follow=True)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_preview_is_masked_and_saves_nothing(source, cora):
     letters.collect(source, build_message(1), build_message(2))
     page = text(post(source, cora, **CONVENTIONS, preview="0"))
@@ -82,7 +82,7 @@ def test_only_those_who_keep_the_source_see_the_form(source, mallory):
     assert sign_in(mallory).get(reverse("source-conventions", args=[source.pk])).status_code == 403
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_stored_and_new_messages_are_read_by_the_conventions(source, cora):
     letters.collect(source, build_message(1))
     assert "x-host matches nothing" in text(post(source, cora, **CONVENTIONS))
@@ -161,7 +161,7 @@ def test_the_time_of_a_failure_is_not_the_producers(source, kind, header, was_re
     assert letter.died_at >= now if is_now else letter.died_at == message.placed_at
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_cleared_convention_leaves_no_value_in_a_cause(source, cora, mallory):
     post(source, cora, error_class_header="Message.topic")
     source.refresh_from_db()

@@ -119,6 +119,7 @@ def test_an_edit_beside_the_dots_keeps_the_credentials(letter: DeadLetter, oncal
         assert list_shown(sign_in(oncall).get(reverse(page, args=[letter.pk])).text) == []
 
 
+@pytest.mark.long("dead_letters")
 def test_only_a_message_with_a_match_loses_its_raw_download(source: DeadLetterSource, oncall: Person) -> None:
     client = sign_in(oncall)
     for letter, status in zip(letters.collect(source, MESSAGE, HARMLESS), (409, 200), strict=True):
@@ -142,6 +143,7 @@ def test_the_upgrade_erases_no_error_of_a_deleted_body(
     assert list_shown(list_clear_text()) == []
 
 
+@pytest.mark.long("dead_letters")
 def test_a_masked_value_shows_in_no_reason_and_no_id(
     source: DeadLetterSource, stream: Stream, oncall: Person, paul: Person
 ) -> None:

@@ -86,6 +86,7 @@ def read_message(person):
     return sign_in(person).get(reverse("letter", args=[source.letters.earliest("pk").pk]))
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("add", [pick, press_button, post_entry, apply_file])
 def test_a_new_source_belongs_to_the_design_that_names_it(approved, broker, ada, paul, add):
     AccessPolicy.objects.update(is_strict=True)
@@ -119,6 +120,7 @@ def test_a_queue_of_the_same_name_at_another_broker_needs_a_team(approved, broke
     assert DeadLetterSource.objects.values_list("team__slug", "masked").get() == ("checkout", [])
 
 
+@pytest.mark.long("dead_letters")
 def test_several_designs_are_a_question(second, broker, ada):
     assert "Several topics name this queue" in text(pick(ada, broker))
     assert f"orders-to-payments with {TOPIC}, second with {TOPIC}" in post_entry(ada, broker).text
@@ -149,7 +151,7 @@ def test_the_button_leads_to_the_form_if_the_broker_lacks_the_queue(approved, br
     assert not DeadLetterSource.objects.exists()
 
 
-@pytest.mark.long("dead_letters")
+@pytest.mark.slow
 def test_an_existing_source_is_masked_at_once_and_linked_by_its_lead(review, sign, broker, outsider, cora, ada):
     AccessPolicy.objects.update(is_strict=True)
     pick(outsider, broker, team="outside")
@@ -173,6 +175,7 @@ def test_an_existing_source_is_masked_at_once_and_linked_by_its_lead(review, sig
     assert Event.objects.filter(kind="source.defined").count() == 2
 
 
+@pytest.mark.long("dead_letters")
 def test_a_source_that_is_switched_off_gets_the_masks_too(review, sign, broker, cora):
     pick(cora, broker)
     DeadLetterSource.objects.update(is_active=False)

@@ -17,6 +17,7 @@ from tests.console.dead_letters.team_source import source as source
 from tests.console.dead_letters.team_source import valkey as valkey
 from tests.on_call import ops_on_call as ops_on_call
 
+pytestmark = pytest.mark.long("dead_letters")
 SKIPPED = "A consumer that has already processed this ID skips the message"
 NOT_KNOWN = "it isn't known whether the edit was applied"
 DOUBLED = "1 edited message has a new ID, which defeats deduplication"

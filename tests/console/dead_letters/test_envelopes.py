@@ -127,7 +127,7 @@ def redrive_by_api(source, stream, included=()):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     ("error_name", "headers", "suspected_count"),
     [("error", {"error": "database down"}, 0), ("", {}, 7), ("problem", {}, 7)],
@@ -147,7 +147,7 @@ def test_message_whose_error_is_not_read_from_its_body_is_only_suspected(
     assert (job.plan["suspected_envelopes"], job.plan["skipped_envelopes"]) == (suspected_count, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("is_known_early", [True, False])
 @pytest.mark.parametrize(
     "mapping",

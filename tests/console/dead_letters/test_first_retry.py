@@ -59,6 +59,7 @@ def test_someone_on_call_passes_the_link_to_a_lead_who_cannot_retry(source, lett
     assert background.drive_redrives() == valkey.xlen(RETRY) == 2
 
 
+@pytest.mark.long("dead_letters")
 def test_a_misspelled_destination_is_replaced_on_the_way(source, letter, lead):
     page = follow(lead, open_dialog(lead, source, group=letter.group_id), "Set a destination")
     page = follow(lead, submit(lead, page, "add", topic="misspelled"), "change the destination")
@@ -72,6 +73,7 @@ def test_saving_a_destination_warns_if_the_broker_lacks_it(source, lead, topic):
     assert (f"The broker doesn't have {topic}." in text(page)) == (topic == "misspelled")
 
 
+@pytest.mark.long("dead_letters")
 def test_a_source_that_is_switched_off_links_its_settings(source, lead, ops_on_call):
     destinations.add(source, topic=TOPIC, by=lead)
     DeadLetterSource.objects.update(is_active=False)
@@ -96,6 +98,7 @@ def test_a_way_back_that_leads_elsewhere_is_ignored(source, lead, target):
     assert sign_in(lead).post(f"{url}?next={target}", {"topic": TOPIC})["Location"] == url
 
 
+@pytest.mark.long("dead_letters")
 def test_an_unknown_cause_leads_through_the_conventions_to_the_retry(source, letter, lead, ops_on_call):
     letter_url, source_url = reverse("letter", args=[letter.pk]), reverse("source", args=[source.pk])
     for url in (source_url, reverse("cause", args=[source.pk, letter.group_id]), letter_url):

@@ -142,6 +142,7 @@ FIELDS_BY_PAGE = {
 }
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("page", PAGES)
 def test_dead_letter_pages_contain_no_raw_control_characters(
     page: str, hostile_letter: DeadLetter, job: RedriveJob, oncall: Person, paul: Person

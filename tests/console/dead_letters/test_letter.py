@@ -81,7 +81,7 @@ def test_only_the_newest_edits_are_compared(letter: DeadLetter, oncall: Person) 
     assert page_text.count("This edit is too large to compare.") == 4
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_long_body_is_not_compared(source: DeadLetterSource, oncall: Person) -> None:
     DeadLetterSource.objects.update(masked=[])
     letter = letters.create_letter(source, body=b"x" * 150_000)
@@ -106,7 +106,7 @@ def build_form_data(page: Any, **more: Any) -> dict[str, Any]:
     } | more
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_an_untouched_form_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
     DeadLetterSource.objects.update(masked=[])
     headers = [("tenant", " a\nb\r\rc\u202e "), ("\u0007bell ", b"\xff"), ("nul", "\x00"), ("n", 3), ("t", {"a": [1]})]
@@ -149,7 +149,7 @@ def test_edit_can_start_from_the_original_message(letter: DeadLetter, oncall: Pe
     assert "No changes to the original message." in text(client.get(reverse("letter", args=[letter.pk])))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_concurrent_edit_shows_a_conflict_and_loses_nothing(letter: DeadLetter, oncall: Person, ops: Person) -> None:
     ops.groups.add(sample_data.get_group("on-call"))
     client, address = sign_in(ops), reverse("letter-edit", args=[letter.pk])
@@ -352,7 +352,7 @@ DASHBOARD = "https://grafana.example.com/d/orders"
 TRACED = sample_data.build_document(monitoring={"tracing": {"tool": "Tempo", "dashboard_url": DASHBOARD}})
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("design_document", [TRACED], ids=["traced"])
 def test_a_message_leads_to_its_trace(source: DeadLetterSource, oncall: Person) -> None:
     trace = "4bf92f3577b34da6a3ce929d0e0e4736"

@@ -31,6 +31,7 @@ def open_pane(browser, letter, tab="body"):
     return browser.get(reverse("letter", args=[letter.pk]), {"tab": tab, "near": letter.pk}, headers=HTMX)
 
 
+@pytest.mark.long("dead_letters")
 def test_the_pane_has_one_part_and_the_page_has_all(queue, letter):
     parts = {"body": ".letter-body .k", "headers": ".letter-headers", "details": ".pairs", "history": ".moves"}
     for tab in parts:

@@ -117,7 +117,7 @@ def test_source_page_lists_failure_causes(source: DeadLetterSource, by_ann: Clie
     assert "The oldest was 5 hours old at the last check" in page.content.decode()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall: Person) -> None:
     parked = letters.create_letter(source, error_class="ValueError")
     ledger.move(parked, State.PARKED, by=oncall)
@@ -138,6 +138,7 @@ def test_undecided_count_is_the_same_on_every_page(source: DeadLetterSource, by_
         assert "2 waiting 1 sent, result unknown" in text(by_ann.get(reverse(name, args=args))), "no person parked it"
 
 
+@pytest.mark.long("dead_letters")
 def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> None:
     problem = "total is missing"
     edited, other = (letters.create_letter(source, body=b'{"order": 1}', schema_problem=problem) for _ in range(2))
@@ -151,6 +152,7 @@ def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> 
     assert "edited it" not in text(client.get(reverse("letter", args=[other.pk])))
 
 
+@pytest.mark.long("dead_letters")
 def test_mostly_text_body_is_shown_as_text(source: DeadLetterSource, oncall: Person) -> None:
     body = b'{"name": "Caf\xe9 de Paris, and what follows of it"'
     letter = letters.create_letter(source, body=body)
@@ -183,6 +185,7 @@ def test_source_list_needs_no_query_for_each_source(source: DeadLetterSource, by
         assert text(page).count("1 waiting") == count
 
 
+@pytest.mark.long("dead_letters")
 def test_letters_are_filtered_by_state_text_and_group(source: DeadLetterSource, by_ann: Client) -> None:
     first, other = (
         letters.create_letter(source, error_class="TimeoutError"),
@@ -209,7 +212,7 @@ def test_invalid_filter_causes_no_server_error(
     assert by_ann.get(reverse("source", args=[source.pk]), params).status_code in (200, 400)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letters_are_set_aside_reopened_and_discarded(source: DeadLetterSource, oncall: Person) -> None:
     client, dead_letters = sign_in(oncall), [letters.create_letter(source) for _ in range(3)]
     for action, state in (("archive", "archived"), ("reopen", "open"), ("archive", "archived")):
@@ -228,6 +231,7 @@ def test_letters_are_set_aside_reopened_and_discarded(source: DeadLetterSource, 
     assert count_imbalance() == 0
 
 
+@pytest.mark.long("dead_letters")
 def test_refused_action_shows_the_reason_and_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
     client, letter = sign_in(oncall), letters.create_letter(source)
     address = reverse("source", args=[source.pk])
@@ -298,6 +302,7 @@ def test_raw_body_downloads_as_an_attachment(approved: Integration, ops: Person,
     assert response["Content-Disposition"].startswith("attachment")
 
 
+@pytest.mark.long("dead_letters")
 def test_notes_and_settled_uncertainty_are_recorded(source: DeadLetterSource, oncall: Person) -> None:
     client, letter = sign_in(oncall), letters.create_letter(source)
     address = reverse("letter", args=[letter.pk])
@@ -311,6 +316,7 @@ def test_notes_and_settled_uncertainty_are_recorded(source: DeadLetterSource, on
     assert client.post(address, {"act": "explode"}).status_code == 400
 
 
+@pytest.mark.long("dead_letters")
 def test_letter_is_editable_except_for_locked_headers(source: DeadLetterSource, oncall: Person) -> None:
     client = sign_in(oncall)
     letter = letters.create_letter(
@@ -352,6 +358,7 @@ def test_do_not_retry_rule_is_shown_on_source_and_letter(source: DeadLetterSourc
         )
 
 
+@pytest.mark.long("dead_letters")
 def test_group_shows_the_matching_design_rule_or_its_absence(source: DeadLetterSource, by_ann: Client) -> None:
     letters.create_letter(source, error_class="Throttled", message="HTTP 429 Too Many Requests")
     letters.create_letter(source, error_class="Teapot", message="HTTP 418")

@@ -115,6 +115,7 @@ def test_an_administrator_learns_nothing_about_the_fields_of_messages(source, ad
     assert WARNING not in page
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("page_name", ["source", "source-settings"])
 def test_a_mask_from_before_the_first_message_is_checked_later(source, cora, ada, page_name):
     browser, url = sign_in(cora), reverse(page_name, args=[source.pk])

@@ -36,6 +36,7 @@ def edit_body(queue, letter, body):
     edits.edit(letter, body=body, headers=headers, reason="Wrong number", by=queue.person)
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("field", ["", "payload", "*"])
 def test_watermill_gets_the_previewed_edit_in_its_own_fields(queue, field):
     queue.configure(place_kind=field)
@@ -85,7 +86,7 @@ def test_a_destinations_field_is_repaired_on_its_page(queue):
     assert "may get empty messages" not in text(page)
 
 
-@pytest.mark.long("dead_letters")
+@pytest.mark.slow
 def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mallory):
     queue.configure(place_kind="payload")
     queue.allow()
@@ -124,6 +125,7 @@ def test_an_empty_delivery_is_announced_repaired_and_discarded_whole(queue, mall
     assert (read_count(page), Payload.objects.count(), PayloadEdit.objects.count()) == (0, 0, 0)
 
 
+@pytest.mark.long("dead_letters")
 def test_the_button_sends_what_was_shown(queue):
     queue.allow()
     aside, shown = queue.fail({"body": "aside"}), queue.fail({"body": "shown"})
@@ -137,7 +139,7 @@ def test_the_button_sends_what_was_shown(queue):
     assert [entry[b"body"] for entry in queue.send(dialog)] == [read_preview(dialog)] == [b"edited"]
 
 
-@pytest.mark.long("dead_letters")
+@pytest.mark.slow
 def test_a_paused_redrive_sends_the_rest(queue, monkeypatch):
     monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 0)
     queue.allow()
@@ -157,6 +159,7 @@ def test_a_paused_redrive_sends_the_rest(queue, monkeypatch):
     assert read_count(queue.open()) == 15
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(("own_id", "state"), [({}, "uncertain"), ({"message-id": "m-1"}, "presumed_resolved")])
 def test_an_unknown_arrival_casts_doubt_on_a_message_without_an_id(queue, own_id, state):
     queue.allow()
@@ -170,7 +173,7 @@ def test_an_unknown_arrival_casts_doubt_on_a_message_without_an_id(queue, own_id
     assert letter.state == state
 
 
-@pytest.mark.long("dead_letters")
+@pytest.mark.slow
 def test_a_possible_duplicate_is_compared_and_never_sent_in_passing(queue, mallory):
     queue.allow()
     queue.configure(mode="consume", open_since=timezone.now())

@@ -84,6 +84,7 @@ def test_counts_equal_a_plain_count(queue, shape, masked):
         assert read_count(queue.open(search=search)) == sum(map(is_match, orders)), search
 
 
+@pytest.mark.long("dead_letters")
 def test_each_written_term_is_read_as_itself():
     randomness = random.Random(1)
     pieces = [*"a1 =!<*\"'\\,:.$é\n\0{", "OR", "  "]
@@ -114,6 +115,7 @@ def test_an_empty_answer_says_how_the_search_was_read(queue):
     assert "can't be combined" in text(queue.open(search="SO-1", body="SO-2"))
 
 
+@pytest.mark.long("dead_letters")
 def test_fields_of_the_same_name_are_told_apart_and_combine(queue):
     queue.fail(
         *(
@@ -148,6 +150,7 @@ def test_actions_wait_for_the_search_and_go_beyond_the_sample(queue, monkeypatch
     assert "5 messages, tenant=nordic" in text(queue.open())
 
 
+@pytest.mark.long("dead_letters")
 def test_pages_list_each_open_message_once(queue, monkeypatch):
     monkeypatch.setattr("console.dead_letters.queue_matches.PAGE_SIZE", 2)
     keys = [letters.create_letter(queue.source, state=state).pk for state in ("open", "parked", *["open"] * 3)]

@@ -33,6 +33,7 @@ def newest(queue):
     return queue.fail(build_entry(0) | {"body": "{broken"}, *map(build_entry, range(6)))
 
 
+@pytest.mark.long("dead_letters")
 def test_only_what_differs_gets_a_card_and_only_once(queue, newest):
     page = queue.open()
     assert read_texts(page, ".shared-card h3") == ["schema (header)", "country"]
@@ -48,6 +49,7 @@ def test_one_error_of_a_cause_without_a_class_is_not_counted_for_all(queue):
     assert read_texts(queue.open(), ".causes li > div") == ["order … is odd For example: order 4103 is odd"]
 
 
+@pytest.mark.long("dead_letters")
 def test_a_row_has_its_cause_or_else_what_differs_within_the_cause(queue, newest):
     page = queue.open()
     assert read_texts(page, ".queue-rows thead th") == ["order", "Cause", "Failed"]
@@ -57,6 +59,7 @@ def test_a_row_has_its_cause_or_else_what_differs_within_the_cause(queue, newest
     assert read_texts(page, ".queue-rows tbody tr")[0].startswith("SO-4103 DE")
 
 
+@pytest.mark.long("dead_letters")
 def test_the_other_causes_stay_in_sight_with_their_counts(queue, newest):
     page = queue.open(group=newest.group_id)
     assert read_count(page) == 2 and read_texts(page, ".causes strong") == ["5", "2"]
@@ -87,6 +90,7 @@ def test_a_message_leads_to_the_others_of_its_cause(queue, newest):
     assert read_count(queue.browser.get(link["href"])) == 2
 
 
+@pytest.mark.long("dead_letters")
 def test_the_cards_come_after_the_list_and_only_to_readers(queue, newest, mallory):
     page = queue.browser.get(queue.url)
     assert read_texts(page, ".shared-card h3") == []
@@ -102,6 +106,7 @@ def test_the_cards_say_when_their_time_ran_out(queue, newest, monkeypatch):
     assert "counted in 1 of the messages" in text(queue.open())
 
 
+@pytest.mark.long("dead_letters")
 def test_a_time_of_collection_is_not_called_a_failure(queue):
     [letter] = letters.collect(queue.source, BrokerMessage("1-1", b"{}"))
     assert read_texts(queue.open(), "th.queue-age") == ["Collected"]

@@ -230,6 +230,7 @@ def test_the_value_of_a_masked_header_is_hidden_in_errors_and_the_body() -> None
     assert (json.loads(displayed.body), displayed.headers[1].value) == ({"by": HIDDEN, "seen": HIDDEN}, f"No {HIDDEN}")
 
 
+@pytest.mark.long("dead_letters")
 def test_regrouping_merges_errors_that_quote_parts_of_values(source: DeadLetterSource, paul: Person) -> None:
     for name in ("pat.example", "sam", "kim.other42", "robin"):
         body = json.dumps({"customer": {"email": f"{name}@example.org"}}).encode()

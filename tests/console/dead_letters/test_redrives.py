@@ -76,7 +76,7 @@ def build_plan_url(source: DeadLetterSource, **filters: Any) -> str:
     return reverse("redrive-new", args=[source.pk], query=filters or {"q": ""})
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_plan_previews_the_redrive_without_starting(source: DeadLetterSource, ops_on_call: Person) -> None:
     for _ in range(2):
         letters.create_letter(source)
@@ -107,7 +107,7 @@ def test_plan_describes_its_selection(source: DeadLetterSource, ops_on_call: Per
     assert f"Cause: {letter.group}" in page_text
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter_ids = [letters.create_letter(source).pk for _ in range(2)]
     letters.create_letter(source)
@@ -155,7 +155,7 @@ def test_estimated_time_follows_the_rate(source: DeadLetterSource, ops_on_call: 
     assert slow.context["plan"].expected_seconds == 120 and "takes about 2 minutes" in text(slow)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_do_not_retry_override_needs_a_reason_and_new_plan(source: DeadLetterSource, ops_on_call: Person) -> None:
     letters.create_letter(source, message=UNPROCESSABLE)
     client = sign_in(ops_on_call)
@@ -241,7 +241,7 @@ def test_second_approver_sees_edits_with_author_reason_and_changes(
     assert "Edited 1 Otto Ops just now" in text(client.get(reverse("letter", args=[letter.pk])))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_is_paused_resumed_and_cancelled_with_feedback(source: DeadLetterSource, ops_on_call: Person) -> None:
     many = [letters.create_letter(source) for _ in range(2)]
     job = select_messages(redriving.start_redrive(source, *many, by=ops_on_call, rate_per_minute=1))
@@ -261,7 +261,7 @@ def test_redrive_is_paused_resumed_and_cancelled_with_feedback(source: DeadLette
     assert count_imbalance() == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_page_with_form_errors_keeps_input_and_stops_refreshing(
     source: DeadLetterSource, ops_on_call: Person, mallory: Person
 ) -> None:
@@ -284,7 +284,7 @@ def test_page_with_form_errors_keeps_input_and_stops_refreshing(
     assert "data-refreshes" in sign_in(ops_on_call).get(address).content.decode()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_running_redrive_page_refreshes_with_constant_query_count(
     source: DeadLetterSource, ops_on_call: Person
 ) -> None:
@@ -308,7 +308,7 @@ def test_running_redrive_page_refreshes_with_constant_query_count(
     assert "style=" not in part
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_finished_redrive_refreshes_until_its_return_window_ends(source: DeadLetterSource, ops_on_call: Person) -> None:
     client = sign_in(ops_on_call)
     limit = QueryLimit(10)
@@ -333,7 +333,7 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(source: DeadLet
     )
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_outcomes_are_counted_and_listed_separately(source: DeadLetterSource, ops_on_call: Person) -> None:
     dead_letters = [letters.create_letter(source) for _ in range(4)]
     job = select_messages(redriving.start_redrive(source, *dead_letters, by=ops_on_call))
@@ -370,7 +370,7 @@ def test_redrive_outcomes_are_counted_and_listed_separately(source: DeadLetterSo
     assert len(client.get(address, {"show": "total"}).context["page"].rows) == 4
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letter_history_mentions_a_repeated_failure_once(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = letters.create_letter(source)
     job = select_messages(redriving.start_redrive(source, letter, by=ops_on_call))
@@ -389,7 +389,7 @@ def create_uncertain_redrive(source: DeadLetterSource, *, by: Person) -> tuple[R
     return job, both
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_uncertain_messages_are_settled_manually_with_a_note(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, both = create_uncertain_redrive(source, by=ops_on_call)
     client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk]) + "?show=uncertain"
@@ -468,7 +468,7 @@ def simulate_lost_send(job: RedriveJob, letter: DeadLetter) -> None:
     recovery.expire_attempts()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_uncertain_messages_are_settled_together(source: DeadLetterSource, ops_on_call: Person) -> None:
     job, _ = create_uncertain_redrive(source, by=ops_on_call)
     client, address = sign_in(ops_on_call), reverse("redrive", args=[job.pk])
@@ -483,7 +483,7 @@ def test_uncertain_messages_are_settled_together(source: DeadLetterSource, ops_o
     assert "2 of 2 sent" in text(client.get(address))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, ops_on_call: Person) -> None:
     both = [letters.create_letter(source) for _ in range(2)]
     job = select_messages(redriving.start_redrive(source, *both, by=ops_on_call))
@@ -499,7 +499,7 @@ def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, ops_on
     assert "The redrive continues without waiting" in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, ops_on_call: Person) -> None:
     for _ in range(70):
         letters.create_letter(source)
@@ -507,7 +507,7 @@ def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, ops_on_call:
     assert "takes about 1 hour 11 minutes: one, then ten" in " ".join(text(page).split())
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
     source: DeadLetterSource, ops_on_call: Person
 ) -> None:
@@ -520,7 +520,7 @@ def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
         assert "Finished: 1 failed again and 1 refused" in text(sign_in(ops_on_call).get(address))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_selection_is_shown_above_the_approval(
     critical: DeadLetterSource, ops_on_call: Person, zoe: Person, mallory: Person
 ) -> None:

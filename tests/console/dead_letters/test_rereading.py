@@ -53,6 +53,7 @@ def is_waiting_page(page):
     return 'id="rereading"' in page.text
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     "change",
     [set_destination, lambda source, lead: sources.change_conventions(source, stack_header="acme-trouble", by=lead)],
@@ -66,6 +67,7 @@ def test_a_change_writes_no_message(source, lead, change):
     assert not is_being_reread()
 
 
+@pytest.mark.long("dead_letters")
 def test_the_worker_goes_on_after_it_was_killed(source, lead, monkeypatch):
     sources.change_conventions(source, error_message_header="acme-trouble", by=lead)
     update_groups = refreshing._update_groups
@@ -87,6 +89,7 @@ def test_the_worker_goes_on_after_it_was_killed(source, lead, monkeypatch):
     assert source.letters.filter(message="Mailbox full", group__message="Mailbox full").count() == 12
 
 
+@pytest.mark.long("dead_letters")
 def test_a_second_change_reaches_what_was_reread_already(source, valkey, lead):
     first = set_destination(source, lead)
     rereading.mark_next(source.pk)
@@ -98,6 +101,7 @@ def test_a_second_change_reaches_what_was_reread_already(source, valkey, lead):
     assert source.letters.filter(destination=RETRY, origin_conflict="").count() == IN_TOPIC + 1
 
 
+@pytest.mark.long("dead_letters")
 def test_the_dialog_waits_and_then_opens(source, lead):
     set_destination(source, lead)
     page = open_dialog(lead, source)
@@ -109,6 +113,7 @@ def test_the_dialog_waits_and_then_opens(source, lead):
     assert open_dialog(lead, source).context["sending"] == IN_TOPIC
 
 
+@pytest.mark.long("dead_letters")
 def test_the_dialog_of_a_cause_waits_until_all_are_regrouped(source, lead):
     group_id = source.letters.get(origin="refunds").group_id
     sources.change_conventions(source, error_message_header="acme-trouble", by=lead)
@@ -117,6 +122,7 @@ def test_the_dialog_of_a_cause_waits_until_all_are_regrouped(source, lead):
     assert open_dialog(lead, source, group=group_id).context["plan"].total == 1
 
 
+@pytest.mark.long("dead_letters")
 def test_a_dialog_that_was_open_before_the_change_sends_nothing(source, lead):
     first = set_destination(source, lead)
     refreshing.refresh_all()
@@ -149,6 +155,7 @@ def test_a_program_is_refused_while_too_many_are_stale(source, lead, monkeypatch
         draft(lead)
 
 
+@pytest.mark.long("dead_letters")
 def test_a_change_between_the_steps_of_a_redrive_is_respected(source, lead, monkeypatch):
     set_destination(source, lead)
     job = draft(lead, starts=True)
@@ -164,6 +171,7 @@ def test_a_change_between_the_steps_of_a_redrive_is_respected(source, lead, monk
     assert not job.items.filter(state="skipped").exists()
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("name", ["source-destinations", "source-conventions"])
 def test_the_settings_say_that_messages_are_being_reread(source, lead, name):
     url = reverse(name, args=[source.pk])

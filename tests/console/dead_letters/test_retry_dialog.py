@@ -28,7 +28,7 @@ from tests.registry.dead_letters.redrives import redriving
 pytestmark = pytest.mark.quick
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):
     valkey.xgroup_destroy(RETRY, "audit")
     dialog = open_dialog(lead, source)
@@ -40,7 +40,7 @@ def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey,
     assert (valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (2, 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey, lead):
     dialog = open_dialog(lead, source)
     billing = "billing gets 1 message again;"
@@ -65,13 +65,13 @@ def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, 
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_form_cannot_name_a_place_that_was_not_offered(source, lead):
     send(lead, open_dialog(lead, source), **{f"to:origin:{TOPIC}": RETRY})
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consumer(source, valkey, lead):
     destinations.add(source, topic=TOPIC, by=lead)
     destinations.add(source, topic=RETRY, origin=TOPIC, consumer="billing", by=lead)
@@ -86,7 +86,7 @@ def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consume
     assert consumption.record_reading(job) is None, "The topic's other groups never read."
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, valkey, lead):
     destinations.add(source, topic=RETRY, by=lead)
     add_letters(valkey, source, 2)
@@ -110,13 +110,13 @@ def test_a_broker_that_does_not_answer_changes_nothing(source, lead):
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_rate_that_is_no_number_sends_nothing(source, lead):
     assert "Write 1 to 60,000" in text(send(lead, open_dialog(lead, source), rate_per_minute="fast"))
     assert not RedriveJob.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_many_messages_go_in_waves_that_wait_only_briefly(source, valkey, lead):
     add_letters(valkey, source, 60, **{"kafka_dlt-original-topic": TOPIC})
     send(lead, open_dialog(lead, source, origin=TOPIC), rate_per_minute="60000")
@@ -127,7 +127,7 @@ def test_many_messages_go_in_waves_that_wait_only_briefly(source, valkey, lead):
     assert (sending.advance(job.pk), sending.advance(job.pk)) == (0, 10)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_under_the_earlier_rule_one_approval_covers_destination_and_redrive(source, valkey, lead, zoe):
     Environment.objects.update(second_person="by_design")
     dialog = open_dialog(lead, source, origin=TOPIC)
@@ -171,7 +171,7 @@ def test_new_environments_get_the_rule_of_their_installation(catalog, ada):
     assert [save("qa"), save("live", is_production=True), save("upgraded")] == ["never", "many", "always"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_people_see_seven_states(source, valkey, lead):
     first, second, third, _ = source.letters.order_by("pk")
     park(first, by=lead)
@@ -203,7 +203,7 @@ def test_bindings_match_as_in_rabbitmq(kind, pattern, key, matches):
     assert is_match(kind, pattern, key) == matches
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_going_back_after_a_retry_only_says_that_nothing_is_open(source, valkey, lead):
     send(lead, open_dialog(lead, source))
     background.drive_redrives()

@@ -51,6 +51,7 @@ def test_a_right_guess_at_a_masked_value_looks_like_a_wrong_one(queue, search):
     assert right == wrong
 
 
+@pytest.mark.long("dead_letters")
 def test_a_search_that_misses_says_why(queue):
     queue.fail({"body": '{"tenant": "nordic"}', "error": "TimeoutError: no answer from db:5432"}, {"body": "{}"})
     advice = {
@@ -68,6 +69,7 @@ def test_a_search_that_misses_says_why(queue):
     assert "No searched" not in text(queue.open(search="elsewhere tenant=nordic"))
 
 
+@pytest.mark.long("dead_letters")
 def test_the_visible_part_of_an_error_decides(queue):
     queue.configure(masked=["city"])
     queue.fail({"body": '{"city": "Malmo"}', "error": "ValidationError: bad address Malmo"})

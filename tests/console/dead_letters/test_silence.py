@@ -14,6 +14,7 @@ from tests.console.dead_letters.queues import queue as queue
 from tests.console.dead_letters.queues import select
 from tests.registry.dead_letters.redrives import redriving
 
+pytestmark = pytest.mark.long("dead_letters")
 CLAIMS = re.compile(r"didn't fail|\d+ (of \d+ )?processed|succe")
 DUPLICATE = "processed, or skipped as a duplicate"
 

@@ -43,6 +43,7 @@ def queues(production: Environment) -> Broker:
     return letters.create_broker(production, slug="rabbit-main", kind="rabbitmq", url="amqp://127.0.0.1:1/")
 
 
+@pytest.mark.long("dead_letters")
 def test_administrator_creates_and_edits_brokers(production: Environment, ada: Person) -> None:
     client = sign_in(ada)
     assert "No brokers yet" in text(client.get(reverse("connections")))
@@ -85,6 +86,7 @@ def refusing_url() -> Iterator[str]:
         server.shutdown()
 
 
+@pytest.mark.long("dead_letters")
 def test_saving_a_broker_tests_its_login(
     production: Environment, ada: Person, monkeypatch: pytest.MonkeyPatch, refusing_url: str
 ) -> None:
@@ -118,6 +120,7 @@ def test_connection_test_reports_success_failure_and_blocked_networks(
     assert Broker.objects.get().url == "redis://127.0.0.1:6379/0"
 
 
+@pytest.mark.long("dead_letters")
 def test_broker_list_shows_usage_but_never_credentials(approved: Integration, broker: Broker, mallory: Person) -> None:
     client = sign_in(mallory)
     limit = QueryLimit(10)
@@ -132,6 +135,7 @@ def test_broker_list_shows_usage_but_never_credentials(approved: Integration, br
         assert client.get(address).status_code == client.post(address, {"act": "try", "place": "x"}).status_code == 403
 
 
+@pytest.mark.long("dead_letters")
 def test_tab_shows_proposed_sources_until_they_are_defined(approved: Integration, broker: Broker, cora: Person) -> None:
     client, tab = sign_in(cora), reverse("integration-dead-letters", args=[SLUG])
     with QueryLimit(15):
@@ -155,6 +159,7 @@ def test_tab_shows_proposed_sources_until_they_are_defined(approved: Integration
     assert "Proposed by the design" not in text(page)
 
 
+@pytest.mark.long("dead_letters")
 def test_reading_a_source_requires_consent(approved: Integration, queues: Broker, cora: Person) -> None:
     source = letters.create_source(approved, queues, topic=TOPIC, place_kind="quorum", topic_kind="quorum")
     client, address = sign_in(cora), reverse("source-settings", args=[source.pk])
@@ -190,6 +195,7 @@ def test_invalid_settings_do_not_enable_reading(approved: Integration, broker: B
         assert (source.mode, source.masked) == ("counts", [])
 
 
+@pytest.mark.long("dead_letters")
 def test_concurrent_settings_saves_keep_both_changes(approved: Integration, broker: Broker, cora: Person) -> None:
     source = letters.create_source(approved, broker, topic=TOPIC)
     client, address = sign_in(cora), reverse("source-settings", args=[source.pk])
@@ -206,6 +212,7 @@ def test_concurrent_settings_saves_keep_both_changes(approved: Integration, brok
     assert stored == ("cursor", ["card.number", "customer.email"], 7, True)
 
 
+@pytest.mark.long("dead_letters")
 def test_storage_settings_are_saved_or_show_field_errors(approved: Integration, broker: Broker, cora: Person) -> None:
     source = letters.create_source(approved, broker, topic=TOPIC)
     client, address = sign_in(cora), reverse("source-settings", args=[source.pk])

@@ -22,6 +22,7 @@ def map_origin(queue):
     refreshing.refresh_all()
 
 
+@pytest.mark.long("dead_letters")
 def test_an_old_address_leads_to_the_current_causes_and_keeps_its_message(queue, letter):
     map_origin(queue)
     assert not queue.source.letters.filter(group=letter.group_id).exists()

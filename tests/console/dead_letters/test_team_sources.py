@@ -66,6 +66,7 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
     assert sign_in(mallory).get(url).status_code == 403
 
 
+@pytest.mark.long("dead_letters")
 def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_on_call):
     background.count_depths()
     letter, client = source.letters.earliest("pk"), sign_in(ops_on_call)
@@ -120,6 +121,7 @@ def allow_both(source, lead):
     return DeadLetterSource.objects.get(pk=source.pk)
 
 
+@pytest.mark.long("dead_letters")
 def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, paul, ops_on_call, zoe):
     source = allow_both(source, paul)
     assert plan_all(source, ops_on_call).other_destinations == (OtherDestination(TOPIC, 1),)
@@ -155,6 +157,7 @@ def test_an_architect_starts_a_design_from_what_was_seen(source, ann, paul):
     assert [event.type for event in record.events] == ["placed"]
 
 
+@pytest.mark.long("dead_letters")
 def test_the_source_moves_to_the_approved_design_with_its_messages(approved, source, broker, paul, cora, ops_on_call):
     with pytest.raises(Invalid, match="already"):
         sources.define(approved, broker, topic=TOPIC, place=DEAD, by=cora)
@@ -188,6 +191,7 @@ def test_a_log_is_not_looked_into(source, paul):
         first_look.look(source, by=paul)
 
 
+@pytest.mark.long("dead_letters")
 def test_a_redrive_to_a_retry_topic_waits_for_its_readers_and_not_for_those_of_the_origin(
     approved, source, broker, valkey, paul, ops_on_call
 ):

@@ -49,6 +49,7 @@ def edit(queue, pane):
     return queue.browser.post(form["action"], {"body": '{"shop": "north"}', "reason": "A test"}, follow=True)
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     ("act", "position", "next_position"), [(set_aside, 1, 2), (set_aside, 3, 2), (discard, 1, 2), (edit, 2, 2)]
 )

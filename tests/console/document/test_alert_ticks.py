@@ -46,6 +46,7 @@ def load_keys():
     return load_revision().record.monitoring.alert_routes[0].alerts
 
 
+@pytest.mark.long("document")
 def test_proposed_ticks_count_once_they_are_confirmed(client):
     form = load_form(client)
     assert len(list_routed(client)) == 4
@@ -53,6 +54,7 @@ def test_proposed_ticks_count_once_they_are_confirmed(client):
     assert list_routed(client) == [ERROR_RATE]
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     "empty",
     [
@@ -75,6 +77,7 @@ def test_a_list_follows_a_renamed_metric(client):
     assert load_keys() == ("integration_shop_error_rate", "error_budget_1h")
 
 
+@pytest.mark.long("document")
 def test_outdated_ticks_are_refused(client):
     form = load_form(client)
     assert confirm(client, form, "deleted_metric").status_code == 400
@@ -89,7 +92,7 @@ def test_words_are_read_with_the_slug_as_in_the_files(client, ann):
     assert list_routed(client) == []
 
 
-@pytest.mark.long("document")
+@pytest.mark.slow
 def test_each_further_metric_is_added_once(client):
     for button in parse(client.get(DESIGN).content).select(".further-metrics button"):
         fields = {"at": "monitoring.metrics", "text": button["value"]}

@@ -82,6 +82,7 @@ def test_an_answer_is_served_and_checked_like_a_blank(draft, ann):
     assert not block.select(".is-blank")
 
 
+@pytest.mark.long("document")
 def test_an_answer_follows_a_rename_clashes_and_gives_way_to_a_value(draft, ann):
     window, other_window = Window(sign_in(ann)), Window(sign_in(ann))
     window.type(f"{TIMEOUTS}.read_ms", "none")
@@ -101,6 +102,7 @@ def test_an_error_code_may_be_called_unknown(draft, ann):
     assert load_revision().record.contracts[0].errors[0].code == "UNKNOWN"
 
 
+@pytest.mark.long("document")
 def test_a_plain_form_answers_a_block_and_adds_a_paragraph(draft, ann):
     pointer = "contracts[payments-api].errors"
     assert PlainForm(ann, pointer).save(act="not_known:contracts.~0.errors").status == 302

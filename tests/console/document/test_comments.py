@@ -53,12 +53,14 @@ def test_each_value_takes_a_comment_that_stands_in_its_block(draft, ann, cora, p
         assert html.find(id=anchor).find_parent(id=f"block-{node.find_block().address}"), node.pointer
 
 
+@pytest.mark.long("document")
 def test_the_request_for_changes_is_on_top(comment_on, ann):
     request = read_text(parse(sign_in(ann).get(DESIGN).content).find(id="returned"))
     assert "Cora Cole requested changes" in request
     assert "See my comments." in request
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("url", [DESIGN, REVIEW])
 def test_each_open_comment_is_shown_once_and_counted(comment_on, ann, cora, url):
     paths = (
@@ -106,6 +108,7 @@ def test_a_comment_is_markdown_and_otherwise_text(draft, cora):
         assert not html.select("script, [src], [onerror], [href^=javascript]")
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     ("pointer", "typed", "stored", "words"),
     [
@@ -138,6 +141,7 @@ def test_a_script_is_told_why_a_suggestion_is_refused(draft, cora):
     assert "“Ledger” is not in the catalog" in response.json()["message"]
 
 
+@pytest.mark.long("document")
 def test_a_plain_reply_goes_back_to_its_thread(comment_on, ann):
     thread, client = comment_on(TIMEOUT), sign_in(ann)
     fields = form(client.get(DESIGN), f"reply-to-{thread.pk}") | {"text": "Lowered."}
@@ -157,6 +161,7 @@ def test_a_thread_is_resolved_only_by_those_who_may(comment_on, ann):
     assert Thread.objects.get(resolved_at=None) == foreign
 
 
+@pytest.mark.long("document")
 def test_a_suggestion_replaces_only_the_value_that_its_page_showed(draft, ann, cora):
     thread = threads.open_thread(draft, path="overview.project", text="", proposal="Suggested", by=cora)
     client = sign_in(ann)

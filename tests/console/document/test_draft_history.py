@@ -118,6 +118,7 @@ def test_one_stay_in_a_field_is_one_step_and_a_repeated_undo_is_one_too(mine):
     assert mine.press("redo")["remarks"] == ["You have nothing to redo."]
 
 
+@pytest.mark.long("document")
 def test_a_deleted_contract_is_restored_after_other_edits(mine, theirs, draft):
     mine.press("delete", "contracts.0")
     mine.type("sla.rto", "1 hour")
@@ -145,6 +146,7 @@ def test_a_restore_from_an_old_page_changes_nothing(mine, draft):
     assert ("Nothing was restored" in text(page), load_revision().record.sla.rto) == (True, "PT1H")
 
 
+@pytest.mark.long("document")
 def test_a_pause_or_another_person_begins_a_sitting(mine, theirs):
     mine.type("sla.rto", "1 hour")
     DraftEdit.objects.update(at=F("at") - timedelta(hours=1))

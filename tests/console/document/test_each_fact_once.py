@@ -18,6 +18,7 @@ from tests.console.document.blocks import (
     start,
 )
 
+pytestmark = pytest.mark.long("document")
 CONTRACT = f"contracts[{SLUG}-api]"
 
 
@@ -58,7 +59,6 @@ def test_another_party_is_picked_by_name_with_its_team(client, ann):
     assert "id-01f8706e" not in text(client.get(DESIGN))
 
 
-@pytest.mark.slow
 def test_an_architect_adds_a_system_but_no_team(client, ann):
     block = PlainForm(ann, "parties").save({"parties.2.system": "Ledger", "parties.2.team": "Books"})
     assert "ask an administrator to add it" in block.text
@@ -126,7 +126,6 @@ def test_the_short_form_offers_the_total_before_anything_is_signed(approved, ann
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "unit", "expected"),
     [

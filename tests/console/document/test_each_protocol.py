@@ -16,7 +16,7 @@ from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, load_revision
 from tests.registry.formats.exporters.exported_text import extract_text
 from tests.streams import CONTRACTS, QUEUE, build_contract
 
-pytestmark = pytest.mark.programs
+pytestmark = [pytest.mark.programs, pytest.mark.long("document")]
 
 PAGES = f"/integrations/{SLUG}"
 # The kind of new record, the protocol's own export, an operation's real name, and whether the SDKs apply a deadline.

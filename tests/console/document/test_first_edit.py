@@ -66,6 +66,7 @@ def test_the_first_edit_of_an_approved_version_does_what_it_does_in_a_new_draft(
     assert list(filter(None, refusals)) == []
 
 
+@pytest.mark.long("document")
 def test_a_page_from_before_the_approval_is_still_told_what_it_missed(draft, ann, sign):
     store_columns(["id", "sum"], ann)
     window = Window(sign_in(ann))

@@ -53,6 +53,7 @@ def test_the_next_round_says_changed_only_of_a_changed_value(review, ann, cora, 
     assert load_revision().record.contracts[0].policy.retry.max_retries == 1
 
 
+@pytest.mark.long("document")
 def test_a_suggestion_is_not_applied_to_another_item_of_the_same_name(draft, ann, cora):
     thread = threads.open_thread(draft, path="contracts[payments-api].errors[401].code", text="", proposal="X", by=cora)
     window = Window(sign_in(ann))

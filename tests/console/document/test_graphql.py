@@ -75,7 +75,7 @@ def list_worst_cases(**fields):
     return {timeline.label: timeline.sentence.split()[2] for timeline in picture.timelines}
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_signed_path_is_removed_with_one_button(catalog, ann, sign):
     client = start_with(ann, **SAFE_PATH)
     assert "The SDKs send each write once." in submit(client)
@@ -95,7 +95,7 @@ def test_the_editor_only_asks_whether_mutations_have_a_key(catalog, ann):
     assert "Queries. Worst case: 3 attempts" in read_page(client)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("idempotent", [False, None])
 def test_a_signed_never_stays_until_a_key_is_chosen(catalog, ann, idempotent):
     client = start_with(ann, retries_only_queries=True, idempotent=idempotent)
@@ -155,7 +155,7 @@ def test_no_finding_advises_a_path_or_a_retry_of_200(is_chosen):
     assert [finding.fix for finding in findings if "state the path" in finding.fix or "Add 200" in finding.fix] == []
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_each_code_of_a_status_is_pasted_and_filled_in_by_itself(catalog, ann):
     client = start_with(ann, errors=[{"status": "409", "code": code} for code in ("LOCKED", "GONE", "TAKEN")])
     table = "Status\tCode\tAction\n409\tLOCKED\tRetry with back-off\n409\tLATE\tEscalate"
@@ -167,7 +167,7 @@ def test_each_code_of_a_status_is_pasted_and_filled_in_by_itself(catalog, ann):
     assert "services get the row that repeats least" in submit(client)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_plain_forms_of_an_operation_and_its_settings_ask_for_no_path(catalog, ann):
     policy = {"retry": RETRY, "operations": [{"operation": "find-card"}]}
     start_with(ann, operations=[{"name": "find-card"}], policy=policy)
@@ -198,7 +198,7 @@ def test_the_marks_of_error_rows_follow_each_edit(catalog, ann):
     assert MARK in redraw_errors("contracts.0.errors.0.code", "")
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_marked_row_keeps_its_action_when_the_word_file_is_imported(catalog, ann):
     client = start_with(ann, errors=[DECLINED])
     assert MARK in repr(list(write_chapters(load_revision().record, {}, {}, SLUG)))

@@ -9,7 +9,7 @@ from registry.design.record import DesignRecord, addresses, documents
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, Window, answer_lacking, load_revision, load_root, parse, store
 
-pytestmark = pytest.mark.usefixtures("draft")
+pytestmark = [pytest.mark.usefixtures("draft"), pytest.mark.long("document")]
 PARAMETERS = "contracts.0.operations.0.parameters"
 
 
@@ -61,7 +61,6 @@ def test_a_lacking_row_is_only_kept_or_removed_as_the_author_says(ann, address):
         assert sorted(load_names(address)) == sorted(pasted_names + (lacking_names if choice == "keep" else []))
 
 
-@pytest.mark.slow
 @pytest.mark.quick
 def test_a_lacking_row_is_removed_without_javascript(ann):
     store_names(ann, PARAMETERS, ["id", "amount", "iban"])

@@ -126,7 +126,7 @@ def test_columns_are_assigned_without_javascript(catalog, ann):
     assert list_fields() == [("Code", 1, 4), ("<b>Prix", 5, 8)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_new_version_asks_about_the_fields_and_record_types_that_it_lacks(catalog, ann):
     start(ann, "files")
     sheet = "Header\nName;From;To\nKind;1;2\nDate;3;10"
@@ -135,7 +135,7 @@ def test_a_new_version_asks_about_the_fields_and_record_types_that_it_lacks(cata
     assert list_fields() == [("Kind (Header)", 1, 2), ("Date (Header)", 3, 8)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_dictionary_of_a_csv_file_is_pasted_and_renewed(catalog, ann):
     start(ann, "files")
     OpenBlock(ann, f"contracts[{SLUG}-files].definition").save({"contracts.0.definition.file_format": "csv"})
@@ -197,7 +197,7 @@ def test_record_types_are_pasted_one_by_one_and_again(catalog, ann):
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     ("rows", "cause"),
     [
@@ -216,6 +216,7 @@ def test_a_refused_paste_changes_nothing(catalog, ann, rows, cause):
     assert list_fields() == before
 
 
+@pytest.mark.long("document")
 def test_a_part_with_only_lengths_is_asked_for_its_starts(catalog, ann):
     start(ann, "files")
     paste(ann, "Name;Length\nKind;2\nDate;8\nAmount;9")
@@ -257,7 +258,7 @@ def test_a_footnote_is_no_digit_of_a_position(end):
     assert "not a position" in ask(f"<!--clipboard--><table>{rows}{end}</table>").message
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("order", [1, -1])
 def test_the_parts_of_a_record_keep_their_fields_of_the_same_name(catalog, ann, order):
     start(ann, "files")
@@ -266,7 +267,7 @@ def test_the_parts_of_a_record_keep_their_fields_of_the_same_name(catalog, ann, 
     assert [position for _, position, _ in list_fields()] == [1, 3, 11, 21, 29, 39]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_shorter_version_moves_its_last_field(catalog, ann):
     start(ann, "files")
     paste(ann, "Name;Start;Length\nKind;1;2\nDate;3;8\nCode;11;2")
@@ -274,7 +275,7 @@ def test_a_shorter_version_moves_its_last_field(catalog, ann):
     assert list_fields() == [("Kind", 1, 2), ("Date", 3, 6), ("Code", 9, 2)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_further_part_that_may_count_from_zero_asks(catalog, ann):
     start(ann, "files")
     paste(ann, "Name;Position\nKind;0-1\nDate;2-9")

@@ -37,6 +37,7 @@ def test_another_topic_for_an_event_is_no_rename(open_window):
     assert [topic.name for topic in load_revision().record.topics] == ["orders", "sales"]
 
 
+@pytest.mark.long("document")
 def test_no_topic_is_announced_if_the_list_is_full(open_window):
     other_topics = [{"name": f"topic-{number}"} for number in range(MAX_LIST_LENGTH - 1)]
     window = open_window(EVENTS | {"topics": [{"name": "orders"}, *other_topics]})

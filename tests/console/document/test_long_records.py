@@ -1,10 +1,13 @@
 """A record with many contracts has one line for each."""
 
+import pytest
+
 from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, parse, read_text
 
 
+@pytest.mark.long("document")
 def test_a_folded_contract_counts_its_errors_and_opens_from_a_link(draft, ann):
     contracts = [draft.document["contracts"][0] | {"name": f"api-{number}"} for number in range(11)]
     revisions.save(draft, draft.document | {"contracts": contracts}, by=ann, if_match=draft.etag)

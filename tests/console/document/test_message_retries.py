@@ -63,6 +63,7 @@ def test_retries_are_reviewed_served_and_rolled_back(approved, catalog, ann, cor
     assert served.get().settings["topics"] == earlier.settings["topics"]
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize(("first", "second"), [({}, RETRY), (RETRY, {"max_retries": 0}), (RETRY, {})])
 def test_the_consumers_signature_does_not_cover_other_retries(draft, ann, sign, first, second):
     review = submit(first, ann)

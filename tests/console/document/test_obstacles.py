@@ -92,6 +92,7 @@ def test_a_blank_only_counts_where_the_organisation_requires_it(catalog, ann):
     assert "is-needed" in parse(page).find(attrs={"data-address": "overview.impact_if_down"})["class"]
 
 
+@pytest.mark.long("document")
 def test_too_many_settings_count_and_the_submit_page_says_why(draft, ann, monkeypatch):
     client = sign_in(ann)
     monkeypatch.setattr(obstacles, "MAX_BODY_SIZE", 1_500)
@@ -101,6 +102,7 @@ def test_too_many_settings_count_and_the_submit_page_says_why(draft, ann, monkey
     assert not press_submit(client)
 
 
+@pytest.mark.long("document")
 def test_a_warning_is_counted_and_reachable(draft, ann):
     window = Window(sign_in(ann))
     window.type("contracts.0.policy.retry.jitter", "none")

@@ -78,6 +78,7 @@ def test_each_choice_changes_only_its_own_setting(draft, ann):
     assert count > 50
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     "retry",
     [
@@ -119,6 +120,7 @@ def test_each_paste_changes_only_the_settings_that_it_names(draft, ann):
         assert list_changed_settings(window.type, address, text) == set(), address
 
 
+@pytest.mark.long("document")
 def test_a_pasted_event_keeps_its_letter_case_and_its_samples_stay_in_the_example(draft, ann):
     window = Window(sign_in(ann))
     window.press("add", "events", text=json.dumps(EVENT))

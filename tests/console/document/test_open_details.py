@@ -47,7 +47,7 @@ def test_what_cannot_work_stays_an_error(changes, codes):
     assert list_errors(RECORD | changes, requires_completeness=False, allows_open_details=True) == codes
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_such_a_record_is_signed_shown_and_served(catalog, ann, sign):
     client = start(ann, "rest")
     Organisation.objects.update(allows_open_details=True)

@@ -106,7 +106,7 @@ def test_a_paste_gives_the_order_and_the_verdict_of_the_same_list_sent_whole(cli
     assert wrong_seeds == []
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(("address", "headings"), [(COLUMNS, "Name\tType"), ("saga.steps", "Name\tAction")])
 def test_a_paste_does_not_undo_a_move_that_the_page_has_not_shown(client, ann, address, headings):
     store(with_rows(address, [{"name": "a"}, {"name": "b"}]), ann)
@@ -181,7 +181,7 @@ def test_a_letter_is_only_a_flag_where_its_column_proves_it(client, positions, h
         assert (row.get("required"), row.get("description")) == (flag, f"{heading}: {cell}" if flag is None else None)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(("cells", "flags"), [("ON", [None, None]), ("YN", [True, False])])
 def test_other_tables_read_letters_in_the_same_way(draft, ann, cells, flags):
     block = OpenBlock(ann, "contracts[payments-api].operations[create-payment]")
@@ -196,12 +196,14 @@ def test_a_nullable_column_needs_no_question(client):
     assert [row["required"] for row in load_columns()] == [True, False]
 
 
+@pytest.mark.long("document")
 def test_other_tables_read_an_optional_column_in_the_same_way(draft, ann):
     block = OpenBlock(ann, "contracts[payments-api].operations[create-payment]")
     block.save(act="paste:contracts.0.operations.0.parameters", pasted="Name\tOptional\na\tNo\nb\tYes")
     assert [row.required for row in load_revision().record.contracts[0].operations[0].parameters[-2:]] == [True, False]
 
 
+@pytest.mark.long("document")
 def test_a_steps_action_stands_before_its_compensation(client, ann):
     store(with_rows("saga.steps", [{"name": "a", "action": "Reserve", "compensation": "Release"}]), ann)
     saga = parse(client.get(Window(client).url).content).find(id="block-saga")

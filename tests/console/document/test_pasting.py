@@ -31,13 +31,14 @@ def test_a_paste_changes_only_its_columns(ann, draft):
     assert (errors[1].get("code"), errors[1]["action"]) == (None, old_row["action"])
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("cells", ["Status\t410\nCode\tGONE\n", "| Status | 410 |\n|--|--|\n| Code | GONE |"])
 def test_a_table_with_its_labels_in_the_first_column_is_one_row(ann, draft, cells):
     _, errors = paste_errors(ann, cells)
     assert errors == [*draft.document["contracts"][0]["errors"], {"status": "410", "code": "GONE"}]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_words_that_fit_no_choice_are_added_to_the_notes_once(ann):
     paste_errors(ann, "Status\tNotes\n401\tOurs\n")
     for _ in range(2):
@@ -58,6 +59,7 @@ def test_a_cell_with_several_lines_keeps_them_all(ann, action, expected):
     assert errors[-1] == {"status": "402", **expected}
 
 
+@pytest.mark.long("document")
 def test_notes_that_are_too_long_stay_in_their_cell_beside_words_that_fit_no_choice(ann):
     notes = "x" * (MAX_LINE_LENGTH + 1)
     block = OpenBlock(ann, f"{CONTRACT}.errors")
@@ -65,6 +67,7 @@ def test_notes_that_are_too_long_stay_in_their_cell_beside_words_that_fit_no_cho
     assert [cell["text"] for cell in block.keep_rows().outcome["unsaved"]] == [f"Call the bank; {notes}"]
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     ("words", "action"), [("Fix the request", "fix_request"), ("check the resource", "check_resource")]
 )
@@ -99,7 +102,7 @@ def test_one_column_changes_only_its_cells(ann):
     assert [(row["status"], row["code"]) for row in errors[:3]] == [("400", "A"), ("401", "UNAUTHORIZED"), ("429", "C")]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     "cells",
     [
@@ -114,7 +117,7 @@ def test_rows_are_read_as_people_have_them(ann, cells):
     assert paste_errors(ann, cells)[1][5:] == [DECLINED]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_a_header_finds_rows_by_name_and_a_column_can_be_left_out(ann, draft):
     block, errors = paste_errors(ann, "Status\tAction\tOwner\n429\tRetry\tPaul", roles=("status", "action", "skip"))
     assert (len(errors), errors[2]) == (
@@ -146,7 +149,7 @@ def test_a_refused_paste_changes_nothing(ann, draft, cells, cell, message):
     assert load_revision().etag == draft.etag
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_templates_topics_become_rows(ann):
     header = "Topic/Queue\tPartitions\tRetention\tConsumers\tProducer\n"
     cells = header + 'refunds\t12\t7 days\t"portal\nmail"\tPayment service'
@@ -156,6 +159,7 @@ def test_the_templates_topics_become_rows(ann):
     assert (topic.consumer_groups, topic.producer) == (("portal", "mail"), "payment-service")
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("header", ["", "Metric\tType\tAlert Condition\tSeverity\n"])
 def test_the_templates_metrics_become_rows(ann, header):
     cells = header + "error_rate\tGauge\t> 5% for 5m\tHIGH"
@@ -167,6 +171,7 @@ def test_the_templates_metrics_become_rows(ann, header):
     assert (metric.condition, metric.threshold, metric.lasting, metric.severity) == ("above", "5", "PT5M", "high")
 
 
+@pytest.mark.long("document")
 def test_a_cell_without_a_place_for_notes_keeps_its_words(ann):
     block = OpenBlock(ann, "parties").save(act="paste:parties.0.role", pasted="Bystander\tOrder service")
     block.assign(headings="0")
@@ -178,6 +183,7 @@ def test_a_cell_without_a_place_for_notes_keeps_its_words(ann):
     }
 
 
+@pytest.mark.long("document")
 def test_a_curl_command_becomes_an_operation_wherever_it_is_pasted(ann):
     reply = run_command(sign_in(ann), "add", f"{CONTRACT}.operations", CURL)
     assert reply["message"] == "Credentials were left out: Authorization."
@@ -187,6 +193,7 @@ def test_a_curl_command_becomes_an_operation_wherever_it_is_pasted(ann):
     assert "s3cr3t" not in str(load_revision().document)
 
 
+@pytest.mark.long("document")
 def test_a_cloud_event_becomes_an_event_and_offers_a_schema(ann):
     envelope = {"specversion": "1.0", "type": "com.example.refund.paid.v1", "source": "/r", "id": "1", "data": {"a": 1}}
     block = OpenBlock(ann, run_command(sign_in(ann), "add", "events", json.dumps(envelope, indent=2))["opens"])
@@ -196,6 +203,7 @@ def test_a_cloud_event_becomes_an_event_and_offers_a_schema(ann):
     assert json.loads(event.data_schema) == {"type": "object", "properties": {"a": {"type": "integer"}}}
 
 
+@pytest.mark.long("document")
 def test_cells_become_a_table_in_a_note(ann):
     block = OpenBlock(ann, run_command(sign_in(ann), "add", "notes", "events")["opens"])
     block.save({"notes.0.text": 'Mapping:\r\nOurs\tTheirs\r\na|b\t"two\nlines"\r\n```\nx\ty\nx\ty\n```'})

@@ -130,7 +130,7 @@ def test_a_pasted_refusal_to_retry_says_which_action_it_became(catalog, ann):
     )
 
 
-@pytest.mark.long("document")
+@pytest.mark.slow
 def test_the_rules_of_the_sdks_are_not_stated_for_another_companys_calls(catalog, ann):
     client = start(ann, "rest")
     insert_usual(client, f"contracts[{SLUG}-api].policy.retry")
@@ -150,6 +150,7 @@ def test_endless_retries_are_kept_as_words(catalog, ann, typed):
     assert list_errors() == []
 
 
+@pytest.mark.long("document")
 def test_a_breaker_counts_failures_in_a_row_if_that_is_typed(catalog, ann):
     client = start(ann, "rest")
     block = OpenBlock(ann, f"contracts[{SLUG}-api].policy.circuit_breaker")

@@ -1,5 +1,7 @@
 """A posted name that the block doesn't have changes nothing."""
 
+import pytest
+
 from registry.design.record.documents import replace_value
 from tests.console.document.blocks import PlainForm, load_revision
 
@@ -15,6 +17,7 @@ UNKNOWN_NAMES = (
 )
 
 
+@pytest.mark.long("document")
 def test_unknown_field_names_are_ignored(draft, ann):
     expected = replace_value(draft.record, "overview.purpose", "Take payments.")
     texts = {"overview.purpose": "Take payments."} | dict.fromkeys(UNKNOWN_NAMES, "unexpected")

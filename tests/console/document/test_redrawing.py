@@ -50,6 +50,7 @@ def test_no_edit_leaves_a_part_of_the_page_out_of_date(section, draft, ann):
     assert stale_parts == {}
 
 
+@pytest.mark.long("document")
 def test_an_edit_draws_its_block_and_the_blocks_whose_findings_it_changes(draft, ann):
     window = Window(sign_in(ann))
     page = parse(window.client.get(DESIGN).content)

@@ -17,6 +17,7 @@ def read_word_file(person):
     return "".join(docx.Document(io.BytesIO(content)).element.body.xpath(".//w:t/text()"))
 
 
+@pytest.mark.long("document")
 def test_a_new_name_comes_with_the_one_that_was_signed(approved, ann):
     before = read_word_file(ann)
     System.objects.filter(slug="payment-service").update(name="Azure Blob")

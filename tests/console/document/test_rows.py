@@ -5,7 +5,7 @@ import pytest
 from tests.console.document.blocks import DESIGN, OpenBlock, PlainForm, load_revision, run_command
 from tests.drafts import save_section
 
-pytestmark = pytest.mark.quick
+pytestmark = pytest.mark.long("document")
 
 
 @pytest.fixture
@@ -29,7 +29,6 @@ def test_rows_are_moved_deleted_restored_and_copied_without_javascript(block):
     assert join_names() == "ccab"
 
 
-@pytest.mark.slow
 def test_a_new_response_gets_the_focus(draft, ann):
     block = PlainForm(ann, "contracts[payments-api].operations[create-payment]")
     block.save(act=block.html.find("button", string="Add a response")["value"])
@@ -43,7 +42,6 @@ def test_an_action_without_a_target_changes_nothing(block):
         assert join_names() == "abc", action
 
 
-@pytest.mark.slow
 def test_a_deleted_block_comes_back(draft, ann):
     block = OpenBlock(ann, "contracts[payments-api]").save(act="delete:contracts.0")
     assert load_revision().record.contracts == ()

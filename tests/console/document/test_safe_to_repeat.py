@@ -118,7 +118,7 @@ def test_the_plain_form_offers_three_answers_and_changes_between_them(catalog, a
         assert (contract.idempotent, contract.idempotent_by_nature, contract.idempotency_header) == stored
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("field", ["timeouts.total_ms", "timeouts.read_ms"])
 def test_submit_warns_of_own_retries_at_the_first_timeout(catalog, ann, sign, field):
     client, url, warning = start(ann, "rest"), f"/integrations/{SLUG}/submit/", "times out is sent again"
@@ -145,7 +145,7 @@ def test_submit_only_warns_of_own_retries_before_the_first_signed_ones(catalog, 
     assert "The SDKs send any unlisted PUT or DELETE up to 2 times in total, counting retries." in page.text
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(("kind", "words"), [("rest", '"Idempotency-Key"'), ("grpc", "grpc")])
 def test_the_searches_of_the_upgrade_steps_list_the_old_default(catalog, ann, kind, words):
     client = start_with_retries(ann, kind)

@@ -36,6 +36,7 @@ def load_contract():
     return load_revision().record.contracts[0]
 
 
+@pytest.mark.long("document")
 def test_consecutive_saves_build_on_each_other(draft, ann):
     block = OpenBlock(ann, "sla").save({"sla.rto": "4h"}).save({"sla.rpo": "none"}).save()
     assert load_revision().document["sla"] == {"rto": "PT4H", "rpo": "PT0S"}
@@ -43,6 +44,7 @@ def test_consecutive_saves_build_on_each_other(draft, ann):
     assert Event.objects.filter(kind="revision.saved").count() == 2
 
 
+@pytest.mark.long("document")
 def test_an_unreadable_value_keeps_its_text_and_the_others_are_saved(draft, ann):
     block = PlainForm(ann, "sla").save({"sla.rto": "4 hours"}).save({"sla.rto": "soon", "sla.rpo": "1 day"})
     assert (block.status, block.fields["sla.rto"]) == (400, "soon")
@@ -50,6 +52,7 @@ def test_an_unreadable_value_keeps_its_text_and_the_others_are_saved(draft, ann)
     assert load_revision().document["sla"] == {"rto": "PT4H", "rpo": "P1D"}
 
 
+@pytest.mark.long("document")
 def test_an_unreadable_value_moves_with_its_row(draft, ann):
     block = PlainForm(ann, ERRORS).press("Move up: Error 401", {"contracts.0.errors.1.status": "x!"})
     assert block.fields["contracts.0.errors.0.status"] == "x!"
@@ -103,6 +106,7 @@ def test_a_page_that_missed_its_answers_does_not_clash_with_itself(draft, ann):
     assert (clash["reason"], clash["theirs"], load_revision().record.sla.rto) == ("clash", "2 h", "PT2H")
 
 
+@pytest.mark.long("document")
 def test_an_edit_that_is_sent_twice_is_applied_once(draft, ann):
     window = Window(sign_in(ann))
     first, second = (window.press("add", "events", text="order.PAID", key="same") for _ in range(2))
@@ -232,6 +236,7 @@ def test_a_finding_comes_and_goes_with_a_save_that_runs_the_rules_once(draft, an
     assert "Purpose" not in block.save({"overview.purpose": "Pay."}).margin
 
 
+@pytest.mark.long("document")
 def test_a_plain_form_keeps_an_unreadable_value_and_saves_the_others(draft, ann):
     block = PlainForm(ann, "sla")
     page = block.client.post(f"{DESIGN}save/", block.fields | {"sla.rto": "soon", "sla.rpo": "1 day", "act": "done"})

@@ -104,7 +104,7 @@ def test_an_unreadable_retry_setting_gets_a_fix(name, typed, message, fix):
     assert (problem.message, problem.fix) == (message, fix)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     ("name", "typed", "note"),
     [
@@ -152,7 +152,7 @@ def test_operation_path_accepts_a_method_and_full_url(draft, ann, typed, method,
     assert (operation.method or "", operation.path) == (method, path)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_unknown_base_url_shows_a_fix(draft, ann):
     block = OpenBlock(ann, OPERATION).save({"contracts.0.operations.0.path": "https://wms.example.com/api/stock"})
     assert "Add https://wms.example.com under Base URLs, and write /api/stock here." in block.margin
@@ -164,7 +164,7 @@ def test_only_a_block_with_systems_offers_their_names(draft, ann):
     assert not OpenBlock(ann, "consistency").html.datalist
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("typed", ["Order Service, TILL", "order-service payment-service"])
 def test_systems_of_an_event_are_typed_by_name(draft, ann, typed):
     System.objects.filter(slug="payment-service").update(name="Till")

@@ -78,7 +78,7 @@ def test_inserting_everything_leaves_only_blanks_to_fill(catalog, ann, kind):
     assert codes <= {"alert-route-incomplete", "refusal-alert-missing", "topics-missing", *OPEN_FINDINGS.get(kind, ())}
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_what_is_shown_is_inserted_and_can_be_undone(client):
     empty = load_revision().document
     assert "Connect timeout 500 ms Read timeout 2 s Total timeout 10 s" in " ".join(
@@ -105,7 +105,7 @@ def test_inserted_values_never_change_by_themselves(client, ann):
         assert addresses.get(record, address) == addresses.get(inserted, address)
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_values_that_were_not_shown_are_refused(client):
     checksum = find_offer(client, ERRORS).button["value"]
     insert_usual(client, BREAKER)
@@ -114,7 +114,7 @@ def test_values_that_were_not_shown_are_refused(client):
     assert load_revision().record.contracts[0].errors == ()
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_an_edit_elsewhere_redraws_the_offer(client, ann):
     page = parse(client.get(DESIGN).content)
     remarks = {block["data-block"]: block["data-remarks"] for block in page.select("[data-remarks]")}
@@ -125,7 +125,7 @@ def test_an_edit_elsewhere_redraws_the_offer(client, ann):
     assert "Fail fast" in blocks[window.root.find_nearest(ERRORS).id]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_typed_retries_keep_their_values_and_their_answers(client, ann):
     typed = {"max_retries": "2", "delays_ms": "1 s, 5 s", "jitter": "not known"}
     OpenBlock(ann, RETRY).save({f"contracts.0.policy.retry.{name}": text for name, text in typed.items()})
@@ -135,7 +135,7 @@ def test_typed_retries_keep_their_values_and_their_answers(client, ann):
     assert (retry.waits_ms(), retry.jitter, retry.retry_on_statuses) == ((1_000, 5_000), None, (429, 502, 503))
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_nothing_is_offered_after_no_retries_or_an_answer(client, ann):
     OpenBlock(ann, RETRY).save({"contracts.0.policy.retry.max_retries": "0"})
     run_command(client, "none", BREAKER)

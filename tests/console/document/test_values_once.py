@@ -24,6 +24,7 @@ def read_block(person, address):
     return parse(sign_in(person).get(DESIGN).content).find(id=f"block-{address}")
 
 
+@pytest.mark.long("document")
 def test_the_margin_of_the_service_levels_only_has_what_is_known(approved, ann):
     block = read_block(ann, "sla")
     assert read_text(block).count("99.95") == 1
@@ -36,6 +37,7 @@ def test_the_overview_names_the_live_version_once(approved, ann):
     assert "1.0" not in read_text(page.find(id="promise-list"))
 
 
+@pytest.mark.long("document")
 def test_results_of_one_run_have_their_time_once(approved, ann, sign):
     pipeline, now = Pipeline(ann, sign, ann), timezone.now()
     for title in (PAID, FAILS):
@@ -49,6 +51,7 @@ def test_results_of_one_run_have_their_time_once(approved, ann, sign):
     assert read_text(read_block(ann, "testing.scenarios").table).count(" UTC") == 2
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize(("alerts", "is_folded"), [(["errors", "synthetic_check"], True), (["other"], False)])
 def test_the_alerts_are_only_folded_if_someone_gets_each(alerts, is_folded, draft, ann):
     metric = {"name": "errors", "type": "gauge", "condition": "above", "threshold": "2", "severity": "high"}

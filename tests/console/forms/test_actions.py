@@ -55,7 +55,7 @@ def test_reading_without_a_form_is_recognized(source):
     assert list_readers(source)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_posted_values_are_only_read_by_forms():
     readers = {str(path.relative_to(CONSOLE)): list_readers(path.read_text()) for path in CONSOLE.rglob("*.py")}
 

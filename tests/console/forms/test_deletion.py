@@ -121,7 +121,7 @@ def qa(catalog, ada):
     return entries.save_environment(slug="qa", name="QA", by=ada)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_all_blockers_of_an_environment_are_named_at_once(qa, catalog, integration, ada):
     baker.make(models.TelemetryServer, environment=qa, url="https://metrics.example.com")
     baker.make(models.SyntheticCheck, environment=qa, integration=integration, started_by=ada)
@@ -138,19 +138,19 @@ def iter_documents_naming_qa(part):
                 yield {name: [document] if field.default == () else document}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("document", list(iter_documents_naming_qa(DesignRecord)), ids=str)
 def test_a_draft_keeps_the_environment_that_it_names(qa, ann, ada, document):
     integrations.create(name="Trial", slug="trial", document=document, by=ann)
     assert_blocked("environments", "qa", ada, "integrations: trial")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_only_platform_team_stays(review, ada):
     assert_blocked("teams", "platform", ada, "platform: the review mode", "its members: orders-to-payments")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("role", ["privacy", "security"])
 def test_a_team_stays_while_a_rule_needs_its_members(catalog, ada, mallory, ivy, role):
     for slug, member in (("first", mallory), ("second", ivy)):
@@ -159,7 +159,7 @@ def test_a_team_stays_while_a_rule_needs_its_members(catalog, ada, mallory, ivy,
     assert_blocked("teams", "first", ada, f"ask for {role}: Personal data")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("username", ["ann", "cora", "zoe"])
 def test_someone_who_has_to_sign_in_another_role_does_not_replace_a_team(review, ada, zoe, username):
     member = models.Person.objects.get(username=username)
@@ -167,7 +167,7 @@ def test_someone_who_has_to_sign_in_another_role_does_not_replace_a_team(review,
     assert_blocked("teams", "platform", ada, "its members: orders-to-payments")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_replaced_team_is_deleted_and_the_review_finishes(review, ada, ivy, mallory, sign):
     entries.save_team(slug="cloud", name="Cloud", is_platform=True, members=[ivy], by=ada)
     entries.save_team(slug="platform", name="Platform", is_platform=True, leads=[mallory], members=[ivy], by=ada)
@@ -212,7 +212,7 @@ def rename(draft, by):
     corrections.rename(draft.integration, "Needed", by=by)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("change", [save, comment, rename])
 def test_a_proposal_that_changed_since_the_page_was_opened_stays(draft, ann, change):
     comment(draft, ann)
@@ -225,7 +225,7 @@ def test_a_proposal_that_changed_since_the_page_was_opened_stays(draft, ann, cha
     assert browser.post(PROPOSAL, form(refusal)).status_code == 302
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_api_keeps_a_proposal_with_a_newer_save(draft, ann):
     old_etag = draft.etag
     new_etag = save(draft, ann).etag

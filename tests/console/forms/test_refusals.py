@@ -46,7 +46,7 @@ def test_deactivating_a_person_first_lists_what_depends_on_them(review, ada, pau
     assert "The last person among the approvers." in text(sign_in(ada).get(f"/people/{zoe.pk}/"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_menu_says_how_to_delete_an_integration_in_its_first_review(review, ann):
     menu = BeautifulSoup(sign_in(ann).get(f"{SLUG}/", follow=True).content, "lxml").select(".page-head .menu-panel a")
     assert (menu[-1].text, menu[-1]["href"]) == ("To delete it, withdraw its review", f"{SLUG}/review/")

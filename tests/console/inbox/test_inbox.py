@@ -49,7 +49,7 @@ def rewrite(review: Review, by: Person) -> Revision:
     return save_section(draft, "sla", {"rto": "PT2H"}, by=by, if_match=draft.etag)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_thread_waits_for_the_author_then_for_the_asker(
     review: Review, ann: Person, cora: Person, paul: Person, sign: Callable[..., None]
 ) -> None:
@@ -97,7 +97,7 @@ def test_threads_of_approved_versions_leave_the_inbox(
     assert count_inbox_rows(ann)["to_answer"] == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_seen_or_signed_review_reappears_after_changes_by_others(
     review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, sign: Callable[..., None]
 ) -> None:
@@ -131,7 +131,7 @@ def test_requested_changes_are_one_row_with_their_comments_and_notices(
     assert (context["drafts"], context["submitted"]) == ([], [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_news_is_no_task_and_needs_no_dismissing(
     review: Review, sign: Callable[..., None], ann: Person, cora: Person
 ) -> None:
@@ -163,7 +163,7 @@ def test_signature_count_follows_the_approval_rule(
     assert "1 of 3 signed" in text(get_home_page(ann))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_inbox_is_truncated_with_a_constant_query_count(review: Review, ann: Person, cora: Person) -> None:
     client = Client()
     client.force_login(ann)

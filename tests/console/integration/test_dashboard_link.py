@@ -32,6 +32,7 @@ def test_each_environment_has_the_dashboard_of_its_version(approved, ann, sign):
     assert LINK.format("second") in browser.get(f"{PAGE}?environment=staging").text
 
 
+@pytest.mark.long("monitoring")
 def test_a_version_without_a_dashboard_has_no_link(approved, ann, sign):
     versions.approve(sample_data.build_document(monitoring={"tracing": {"tool": "Grafana"}}), ann, sign)
     assert "Dashboard" not in text(sign_in(ann).get(PAGE))

@@ -40,7 +40,7 @@ def post_comment(client: Client, **given: str) -> Any:
     return client.post("/integrations/orders-to-payments/threads/", {"path": RETRIES, "text": "Why so few?"} | given)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_field_thread_is_opened_answered_and_resolved(by_cora: Client, review: Review, ann: Person) -> None:
     response = post_comment(by_cora)
     thread = Thread.objects.get()
@@ -57,7 +57,7 @@ def test_field_thread_is_opened_answered_and_resolved(by_cora: Client, review: R
     assert "Resolved by Cora Cole" in get_html(by_cora.get(REVIEW_URL))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_proposed_value_is_parsed_and_accepted_into_a_new_round(
     by_cora: Client, review: Review, ann: Person, sign: Callable[..., None]
 ) -> None:
@@ -161,7 +161,7 @@ def test_new_comments_are_marked_until_seen(by_cora: Client, review: Review, ann
 # --- signatures -----------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.long("monitoring")
+@pytest.mark.slow
 def test_an_untouched_roles_signature_is_carried_over_with_the_password(
     by_cora: Client, review: Review, ann: Person, cora: Person, sign: Callable[..., None]
 ) -> None:

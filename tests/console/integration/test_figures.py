@@ -12,7 +12,7 @@ from tests.console.integration.calling_service import service as service
 from tests.console.marks import Figure, read, read_rows, select
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.quick
 def test_each_figure_stands_beside_its_signed_level(service):
     for _ in range(7):
@@ -159,6 +159,7 @@ class TestTwoContracts:
         service.run(good=100)
         assert service.read_badge() == []
 
+    @pytest.mark.long("monitoring")
     @pytest.mark.parametrize("protocol", ["rest"])
     def test_the_calls_of_both_are_added(self, service):
         service.run(good=20, contracts=["payments-api", "refunds"])

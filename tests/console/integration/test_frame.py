@@ -40,6 +40,7 @@ def test_each_tab_has_the_header_of_the_overview(service, traffic):
         assert read_frame(service.browser.get(OVERVIEW + tab)) == expected, tab
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("traffic", ["good", "good in staging", "failing in staging"])
 def test_the_chosen_environment_stays_from_tab_to_tab(service, traffic):
     service.run(**TRAFFIC[traffic])
@@ -63,6 +64,7 @@ def test_a_problem_is_named_with_its_environment_if_several_are_production(appro
     assert read(page, "#current-status") == ["Overridden in Production"]
 
 
+@pytest.mark.long("monitoring")
 def test_a_review_renames_no_tab(approved, ann):
     before = read(sign_in(ann).get(f"{OVERVIEW}live/"), ".tabs a")
     submit(ann, overview=approved.in_force.document["overview"] | {"purpose": "Pay for orders."})

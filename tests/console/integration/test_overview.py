@@ -56,7 +56,7 @@ def load_charts(person, integration, **params):
     return sign_in(person).get(reverse("chart-data", args=[integration.slug]), {"format": "json", **params}).json()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("design_document", [build_document("orders")])
 @pytest.mark.parametrize(("minutes", "detail"), [(1, ""), (4, "4 minutes ago")])
 def test_an_older_count_of_waiting_messages_has_its_age(approved, ann, minutes, detail):
@@ -95,7 +95,7 @@ def test_each_period_has_a_fixed_number_of_points_and_queries(approved, ann, rep
     assert len(charts["times"]) == length
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_charts_have_service_levels_and_marks(approved, just_now, ann):
     charts = load_charts(ann, approved)
     assert charts["levels"]["p99_ms"] == 800
@@ -219,7 +219,7 @@ def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
     assert (export.label, len(export_bars), common_bars[0].label) == ("export", 0, "1 s")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("observed_share", "reported", "figure"),
     [
@@ -258,7 +258,7 @@ def test_the_first_calls_are_counted_out_and_charted(approved, ann, report):
         assert list(filter(None, load_charts(ann, approved, period=period)["series"]["error_percent"])) == [25]
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("is_reporting", [True, False])
 def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, report, is_reporting):
     report(0 if is_reporting else 3, 10)

@@ -84,7 +84,7 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, ma
     assert "Other settings in 2 of 5 instances" in text(sign_in(mallory).get("/problems/"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_the_first_card_says_who_has_the_version_and_who_released_it(send_report, approved, mallory):
     browser = sign_in(mallory)
     assert read(browser.get(LIVE), "#uptake") == ["1.0 is live in Production No instance is reporting"]
@@ -107,7 +107,7 @@ def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, ann: Person
     assert "style=" not in page.split("<main")[1]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_contract_without_a_breaker_shows_none(send_report, approved, ann, sign):
     breaker = Breaker("closed", datetime.now(UTC))
     send_report("a", release=1, counters={"payments-api": Counters(calls=120)}, breakers={"payments-api": breaker})
@@ -124,7 +124,7 @@ def test_htmx_request_returns_only_the_board(approved: Integration, ann: Person)
         assert "<main" not in part
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_board_query_count_is_constant(send_report: Any, ann: Person) -> None:
     client = sign_in(ann)
     send_report("first", release=1)
@@ -152,14 +152,14 @@ def test_an_override_is_marked_at_its_values_and_ended_beside_them(
     assert f'action="{LIVE}overrides/{override.pk}/"' in page.content.decode()
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize(("seen", "reloads"), [(1, True), (2, False)])
 def test_the_page_reloads_when_other_settings_go_live(second: Revision, ann: Person, seen: int, reloads: bool) -> None:
     response = sign_in(ann).get(LIVE, {"seen": seen}, headers={"HX-Request": "true", "HX-Target": "board"})
     assert ("HX-Refresh" in response.headers) == reloads
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_rollback_shows_the_values_that_an_override_hides(second, zoe, oncall, approved) -> None:
     patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 8_000}}}}
     overrides.begin(approved, Environment.objects.get(slug="staging"), patch=patch, reason="x", by=oncall)
@@ -168,7 +168,7 @@ def test_rollback_shows_the_values_that_an_override_hides(second, zoe, oncall, a
     assert "override in Staging stays until" in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_rollback_shows_what_breaks_outside_the_settings(approved, ann, zoe, sign) -> None:
     operations = approved.in_force.document["contracts"][0]["operations"]
     approve_next(approved, ann, sign, None, operations=[*operations, {"method": "GET", "path": "/refunds"}])
@@ -201,7 +201,7 @@ def test_rollback_requires_a_reason(second: Revision, zoe: Person, approved: Int
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     approved: Integration, second: Revision, zoe: Person, ada: Person
 ) -> None:
@@ -234,7 +234,7 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     assert "1.1 is live in Later already" in text(client.get(address))
 
 
-@pytest.mark.long("releases")
+@pytest.mark.slow
 def test_on_call_override_is_shown_on_every_page(approved: Integration, oncall: Person, zoe: Person) -> None:
     client = sign_in(oncall)
     address = f"{LIVE}override/?environment=production"
@@ -360,7 +360,7 @@ def with_newer_settings(just_now: None, approved: Integration, ann: Person, sign
     approve_next(approved, ann, sign, change)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_board_says_which_instances_ignore_which_setting(
     send_report: Any, with_newer_settings: None, ann: Person
 ) -> None:
@@ -379,7 +379,7 @@ def test_board_says_which_instances_ignore_which_setting(
     assert "Only 3.0 calls a minute if the registry is unreachable." in text(sign_in(ann).get(LIVE))
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_one_operation_is_overridden(with_newer_settings: None, oncall: Person) -> None:
     address = f"{reverse('override-new', args=[SLUG])}?environment=production&operation=export"
     client = sign_in(oncall)
@@ -405,7 +405,7 @@ def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: An
     assert "its calls to" not in text(sign_in(ann).get(LIVE))
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_overrides_to_review_share_one_notice(approved: Integration, oncall: Person, zoe: Person) -> None:
     production = Environment.objects.get(slug="production")
     for number in range(5):

@@ -19,6 +19,7 @@ def design_document():
     return document
 
 
+@pytest.mark.long("releases")
 @pytest.mark.parametrize(
     "contracts",
     [

@@ -70,6 +70,7 @@ def list_check_states(release):
     return {check.name: check.state for check in checks}
 
 
+@pytest.mark.long("releases")
 def test_a_signed_url_that_an_instance_does_not_call_is_not_met(release, run_instance, ann):
     run_instance("follows", None)
     run_instance("equal", SIGNED_URL)
@@ -101,6 +102,7 @@ def test_an_instance_is_only_named_while_it_calls_another_url(release, run_insta
     assert "own URL" not in text(sign_in(ann).get(LIVE))
 
 
+@pytest.mark.long("releases")
 def test_the_review_of_a_new_url_names_those_that_call_the_signed_one_by_themselves(approved, run_instance, ann):
     run_instance("follows", None)
     for number in range(5):

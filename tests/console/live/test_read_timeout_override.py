@@ -76,6 +76,7 @@ def override_in_console(person, fields, query=""):
     return sign_in(person).post(FORM_URL + query, fields | {"reason": "Slow", "minutes": 60}, follow=True)
 
 
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("query", ["", "&operation=create-payment"])
 def test_a_call_waits_as_long_as_the_form_says(approved, oncall, provider, query):
     assert provider.receive_call() == (2, False)
@@ -83,6 +84,7 @@ def test_a_call_waits_as_long_as_the_form_says(approved, oncall, provider, query
     assert provider.receive_call() == (1, True)
 
 
+@pytest.mark.long("releases")
 def test_a_call_waits_as_long_as_a_program_says(approved, oncall, provider):
     patch = {"contracts": {"payments-api": {"timeouts": {"read_ms": 2_000}}}}
     body = {"environment": "production", "patch": patch, "reason": "Slow"}
@@ -91,12 +93,14 @@ def test_a_call_waits_as_long_as_a_program_says(approved, oncall, provider):
     assert provider.receive_call() == (1, True)
 
 
+@pytest.mark.long("releases")
 def test_a_second_override_raises_the_attempt_timeout_again(approved, oncall, provider):
     override_in_console(oncall, {"timeouts.read_ms": "600 ms"})
     override_in_console(oncall, {"timeouts.read_ms": "2 s"})
     assert provider.receive_call() == (1, True)
 
 
+@pytest.mark.long("releases")
 def test_a_stated_attempt_timeout_stays_and_the_page_says_that_it_ends_the_calls(approved, oncall, provider):
     page = override_in_console(oncall, {"timeouts.read_ms": "2 s", "retry.attempt_timeout_ms": "600 ms"})
     assert provider.receive_call() == (2, False)

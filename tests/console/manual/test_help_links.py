@@ -26,7 +26,7 @@ def test_every_beginning_belongs_to_a_route_and_to_one_page():
     assert len(beginnings) == len(set(beginnings))
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_every_target_is_served_with_its_anchor(client):
     for target in help_links.ROUTES_BY_PAGE.keys() - {"README.md"}:
         url, _, anchor = help_links.build_url(target).partition("#")

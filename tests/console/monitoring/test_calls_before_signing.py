@@ -91,6 +91,7 @@ def test_a_token_learns_nothing_of_a_draft(report, ann):
     assert answer.keys() - report(features="").keys() == {"accepts_whole_calls"}
 
 
+@pytest.mark.long("monitoring")
 def test_calls_of_a_system_that_the_draft_does_not_name_are_not_its_calls(report, ann):
     author = start(ann, "rest")
     report(system="payment-service", unserved={SLUG: {CONTRACT: build_counters({25: 200})}})
@@ -99,6 +100,7 @@ def test_calls_of_a_system_that_the_draft_does_not_name_are_not_its_calls(report
     assert "no contract with this system" in text(author.get("/systems/payment-service/"))
 
 
+@pytest.mark.long("monitoring")
 def test_an_unknown_name_starts_a_record_that_has_its_calls(report, approved, ann, paul):
     counters = build_counters({25: 120})
     report(unserved={"shop-to-bank": {"bank": counters}}, integrations={SLUG: {"counters": {"typo": counters}}})

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.quick
 PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_checks_and_files_link_to_the_alerts(approved: Integration, client: Client, mallory: Person) -> None:
     client.force_login(mallory)
     response = client.get(PAGE)

@@ -32,7 +32,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
     assert "Nothing to compare yet" in text(sign_in(ann).get(f"{PAYMENTS}/?show=observed"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("path", "max_queries", "expected"),
     [
@@ -52,7 +52,7 @@ def test_pages_have_a_fixed_number_of_queries(observed, ada, path, max_queries, 
     assert expected in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
     entry = Observation.objects.get(provider=MARKUP)
     for path in (
@@ -100,7 +100,7 @@ def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
     assert Integration.objects.filter(slug__endswith="-to-tax-api").count() == 3
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("action", "outcome"), [("decide", "1 of 3 drafted."), ("ignore", "1 pair ignored.")])
 def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, outcome):
     posted = {"consumer_team": "payments", "selected": [*select_all(), 999_999]}
@@ -119,7 +119,7 @@ def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     assert "Added to the catalog: team Batch jobs, system cron and system payments.example." in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     keys = select_all()
     browser, posted = sign_in(ann), {"selected": keys}
@@ -149,7 +149,7 @@ def test_ignoring_can_be_undone(observed, ann):
     assert not NameRule.objects.exists()
 
 
-@pytest.mark.long("monitoring")
+@pytest.mark.slow
 def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observed, ann, cora):
     url = f"/observations/{Observation.objects.get(kind='timeout').pk}/fix/"
     assert sign_in(cora).post(url).status_code == 403

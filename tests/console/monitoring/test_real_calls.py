@@ -17,6 +17,8 @@ from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start
 from tests.console.monitoring.submitting import ADDRESS, submit
 
+pytestmark = pytest.mark.long("monitoring")
+
 
 @pytest.fixture
 def author(catalog, ann, sign):
@@ -95,7 +97,6 @@ def test_a_proposal_replaces_no_value(author, report):
     assert load_revision().record.contracts[0].policy.timeouts.total_ms == 400
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("calls", "failures"), [(99, 0), (5_000, 4_901)])
 def test_too_few_successful_calls_propose_no_timeout(author, report, calls, failures):
     report({5: calls}, failures=failures)
@@ -132,7 +133,6 @@ def test_change_shows_the_effect_in_each_environment_with_calls(author, report):
     assert "in Staging, none" in preview()
 
 
-@pytest.mark.slow
 def test_a_change_that_cuts_no_calls_has_no_sentence(author, report):
     report({100: 10})
     Window(author).type("contracts.0.policy.circuit_breaker.open_seconds", "30")
@@ -150,7 +150,6 @@ def test_pages_name_the_mode_and_notice_the_first_report(author, report):
     assert 'class="soft">python' in author.get(f"{ADDRESS}/live/").text
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("page", ["live/", "live/connect/"])
 def test_a_mistyped_contract_is_named(author, report, page):
     report({100: 3}, contract="typo")
@@ -172,7 +171,6 @@ def test_a_grpc_contract_gets_only_lines_for_grpc(catalog, ann, sign):
     assert "<artifactId>integration-registry-spring-boot-starter" in read_part(page, "#spring-dependency")
 
 
-@pytest.mark.slow
 def test_history_has_one_row_a_day_for_a_week(report):
     noon = timezone.now().replace(hour=12, minute=0, second=0) - timedelta(days=1)
     for number, (minutes, calls) in enumerate([(-9 * 1_440, 900), (0, 30), (0, 40), (1, 50), (2, 10)]):
@@ -189,7 +187,6 @@ def test_a_report_that_was_held_up_is_no_burst(report):
     assert load_counted().calls / load_counted().active_minutes == 100
 
 
-@pytest.mark.slow
 def test_a_sentence_for_all_environments_stands_once(author, report):
     for environment in ("production", "staging"):
         report({100: 100}, environment=environment)

@@ -40,6 +40,7 @@ def test_a_team_comes_first_although_the_finding_is_stored_with_another_record(c
         assert text(page).index(PAYMENTS) < text(page).index(BANK)
 
 
+@pytest.mark.long("monitoring")
 def test_a_team_gets_the_advice_for_its_own_record(chains, paul):
     browser = sign_in(paul)
     url = browser.get("/problems/?source=conflicts").context["rows"][0].action_url

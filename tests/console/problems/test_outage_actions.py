@@ -92,6 +92,7 @@ def test_successes_are_those_of_the_newest_reports(service, oncall):
     assert f"Of the 45 calls reported since {service.now:%H:%M}:00 UTC, 45 had no error." in page
 
 
+@pytest.mark.long("monitoring")
 def test_an_action_soon_after_the_start_is_not_blamed(service, oncall):
     service.run(2, good=100)
     opened_at = service.now
@@ -140,6 +141,7 @@ def test_ending_the_override_that_causes_failures_comes_first(service, approved,
     assert list_actions(oncall)[0] == "End override"
 
 
+@pytest.mark.long("monitoring")
 def test_an_outage_names_the_override_that_began_it_after_its_end(service, approved, catalog, oncall):
     service.run(1, good=240)
     service.now += timedelta(seconds=55)
@@ -151,6 +153,7 @@ def test_an_outage_names_the_override_that_began_it_after_its_end(service, appro
     assert "override started" in text(sign_in(oncall).get(LIVE)).partition("What changed")[2].partition("Alerts")[0]
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("fast_minutes", "p99"), [(3, "≤ 1 s"), (7, "≤ 50 ms")])
 def test_latency_is_that_of_the_named_period(service, oncall, fast_minutes, p99):
     service.run(1, good=240, slow=240)
@@ -175,6 +178,7 @@ class TestPaging:
             assert read(sign_in(oncall).get(url), ".outage-paging") == [words]
         assert "Pager" not in read(sign_in(oncall).get(OVERVIEW), "#topology")[0]
 
+    @pytest.mark.long("monitoring")
     @pytest.mark.parametrize("channel", ["slack"])
     def test_the_banner_uses_the_alert_states_of_the_overview(self, service, oncall, monkeypatch):
         service.run(1, bad=240)
@@ -189,6 +193,7 @@ def test_the_notice_of_an_outage_has_the_figure_of_the_pages(approved, cora):
     assert notice.text.startswith("payments-api: 40 % of 500 calls failed from ")
 
 
+@pytest.mark.long("monitoring")
 def test_telemetry_adds_the_status_that_an_sdk_does_not_report(service, oncall):
     service.run(2, good=100, bad=100)
     observe(Calls(failure_share=0.5))

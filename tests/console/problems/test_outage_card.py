@@ -45,6 +45,7 @@ def break_provider(approved, monkeypatch):
     return run
 
 
+@pytest.mark.long("monitoring")
 def test_the_card_names_only_the_alerts_of_its_outage(approved, catalog, oncall):
     report_minutes((100, 100, "open"))
     browser = sign_in(oncall)
@@ -61,6 +62,7 @@ def test_the_card_names_only_the_alerts_of_its_outage(approved, catalog, oncall)
         assert [alert.title in card for alert in (breaker_alert, lag_alert, of_staging)] == [True, False, False]
 
 
+@pytest.mark.long("monitoring")
 def test_the_other_problems_of_a_caller_keep_a_row(approved, catalog, oncall):
     report_minutes((100, 100, "open"))
     patch = {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}
@@ -71,6 +73,7 @@ def test_the_other_problems_of_a_caller_keep_a_row(approved, catalog, oncall):
         assert "An override stops retries" in read_rows(page, "attention")[0]
 
 
+@pytest.mark.long("monitoring")
 def test_the_mail_has_the_words_of_the_card(approved, ann, cora, sign, break_provider, mailoutbox, monkeypatch):
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     outbox.deliver()
@@ -91,6 +94,7 @@ def test_the_mail_has_the_words_of_the_card(approved, ann, cora, sign, break_pro
         assert words in card and words in mail
 
 
+@pytest.mark.long("monitoring")
 def test_the_webhook_keeps_the_figure_of_five_minutes(cora, break_provider):
     baker.make(Webhook, kinds=["contract.broken"], created_by=cora)
     break_provider()

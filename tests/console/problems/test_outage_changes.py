@@ -12,7 +12,7 @@ from tests.console.browsing import sign_in, text
 from tests.registry.services.live.live_steps import approve_next
 from tests.reporting import SLUG, send_report
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 
 
 class Story:

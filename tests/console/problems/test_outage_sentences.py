@@ -93,6 +93,7 @@ def fleet(approved, oncall, monkeypatch):
     return fleet
 
 
+@pytest.mark.long("monitoring")
 def test_one_form_ends_the_outage_of_a_slow_provider(fleet):
     fleet.run(3)
     page = fleet.run(2, answer_ms=2_500)
@@ -102,6 +103,7 @@ def test_one_form_ends_the_outage_of_a_slow_provider(fleet):
     assert "The latest calls are better." in fleet.run(3, answer_ms=2_500)
 
 
+@pytest.mark.long("monitoring")
 def test_a_report_from_before_and_after_a_change_does_not_blame_the_new_timeout(fleet):
     fleet.run(3, answer_ms=2_500)
     fleet.act("Wait longer", seconds="4")
@@ -112,6 +114,7 @@ def test_a_report_from_before_and_after_a_change_does_not_blame_the_new_timeout(
         assert re.findall(r"the \w+ timeout of (\d+) s", fleet.run(1, answer_ms=2_500)) == ["2"]
 
 
+@pytest.mark.long("monitoring")
 def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
     fleet.run(2, answer_ms=9_000)
     first_release = get_release()
@@ -121,6 +124,7 @@ def test_a_changed_timeout_is_named_once_calls_hit_it(fleet):
     assert "read timeout of 4 s." in page and "has since been" not in page and "An override replaces" in page
 
 
+@pytest.mark.long("monitoring")
 def test_only_instances_that_differ_are_named(fleet):
     page = fleet.run(2, errors=(6, 6, 6, 6))
     assert "24 of the latest 80" in page and "only fail" not in page and "Close the breaker" not in page
@@ -128,6 +132,7 @@ def test_only_instances_that_differ_are_named(fleet):
     assert "They only fail in pod-c; 3 other instances work." in fleet.run(2, errors=(0, 0, 20, 0))
 
 
+@pytest.mark.long("monitoring")
 def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
     page = fleet.run(1, errors=(5, 5, 5, 5), rejected=15, breaker="open")
     assert "80 recent failures: 60 blocked" in page
@@ -135,6 +140,7 @@ def test_a_breaker_that_causes_most_failures_can_be_closed(fleet):
     assert get_settings()["circuit_breaker"]["forced"] == "closed"
 
 
+@pytest.mark.long("monitoring")
 def test_the_cause_follows_the_breaker_and_the_recovery(fleet):
     fleet.run(2, answer_ms=9_000)
     assert "The open breaker rejects the calls. Why it opened: Calls hit" in fleet.run(
@@ -144,6 +150,7 @@ def test_the_cause_follows_the_breaker_and_the_recovery(fleet):
     assert "The latest calls succeeded. Why earlier calls failed: Calls hit" in fleet.run(1, calls=1)
 
 
+@pytest.mark.long("monitoring")
 def test_an_idle_half_open_breaker_is_no_outage_but_still_stops_a_release(fleet, approved, catalog):
     assert "Calls to Payment Service fail" in fleet.run(1, answer_ms=9_000, breaker="half_open")
     fleet.now += timedelta(minutes=6)
@@ -175,6 +182,7 @@ class TestOperations:
         ]
         return document
 
+    @pytest.mark.long("monitoring")
     def test_every_shorter_limit_rises_and_none_falls(self, fleet):
         assert "of 1 s or the read timeout of 2 s or the read timeout of 8 s." in fleet.run(1, answer_ms=2_500)
         fleet.act("Wait longer", seconds="4")

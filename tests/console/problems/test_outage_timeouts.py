@@ -15,7 +15,7 @@ from tests import sample_data, states
 from tests.console.browsing import form, sign_in, text
 from tests.reporting import SLUG, send_report
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 CALLS = 20
 RETRY = {
     "max_retries": 2,

@@ -46,6 +46,7 @@ def test_a_refused_address_leads_to_its_person(ada, ann):
     assert "550 &lt;b&gt;no such user" in page.content.decode()
 
 
+@pytest.mark.long("monitoring")
 def test_a_failing_mail_server_is_broken_now_and_shows_on_the_pages_of_those_who_wait(ada, ann):
     outbox.put("mail", {"to": ann.email})
     OutboxMessage.objects.update(attempts=1, last_error="The mail server can't be used: timed out")

@@ -105,7 +105,7 @@ def test_an_outage_ends_when_calls_work_again(approved, oncall):
     assert not select(sign_in(oncall).get(f"/integrations/{SLUG}/"), ".outage")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
     report_minutes((100, 0, "open"), environment="staging")
     (card,) = list_cards(oncall, "others")
@@ -153,7 +153,7 @@ def test_an_instance_may_be_behind_for_two_minutes(approved, oncall, catalog, wi
     assert list_rows(oncall)[1:] == ["Other settings in 1 of 1 instance"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_the_number_of_queries_is_constant(approved, oncall):
     report_minutes((100, 0, "open"))
     for number in range(30):

@@ -48,6 +48,7 @@ def count_lists(person):
     }
 
 
+@pytest.mark.long("monitoring")
 def test_each_count_is_the_length_of_its_list(troubles, mallory):
     counts = read_counts(mallory)
     assert counts == count_lists(mallory) and counts["alerts"] == counts["tidy"] == 2 and counts["differences"]

@@ -39,7 +39,7 @@ def test_a_form_without_a_known_choice_turns_no_short_review_on(catalog, ada, fi
     assert not Organisation.objects.filter(has_wording_rule=True).exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     draft = revisions.start_draft(approved, by=ann)
@@ -64,6 +64,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     assert "Service levels: RTO (acceptable downtime), RPO" in text(sign_in(zoe).get(REVIEW))
 
 
+@pytest.mark.long("review")
 def test_someone_who_works_alone_is_asked_for_no_reason(draft, ada, ann):
     ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(review_mode="alone", by=ada)

@@ -45,6 +45,7 @@ def test_the_reason_comes_before_the_changes_and_their_picture(approved, ann, co
     assert [read_text(label) for label in picture.select("strong")] == ["Before.", "After."]
 
 
+@pytest.mark.long("review")
 def test_a_signer_lands_on_the_top_of_the_page(approved, ann, cora):
     submit_change(approved, ann)
     page = open_review(cora, signed="consumer_lead")

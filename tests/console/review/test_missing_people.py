@@ -46,6 +46,7 @@ def test_an_approver_is_invited_before_submitting(draft, ann, zoe):
     assert newcomer.groups.get().name == "approvers"
 
 
+@pytest.mark.long("review")
 def test_a_missing_team_is_only_created_with_its_member(review, ada, zoe):
     Team.objects.update(is_platform=False)
     assert sign_in(ada).post(INVITE, NEWCOMER | {"position": "platform", "username": "ann"}).status_code == 400
@@ -59,6 +60,7 @@ def test_only_administrators_invite_and_only_for_this_review(review, ann, ada):
     assert sign_in(ada).post(INVITE, NEWCOMER | {"position": "consumer_lead:payments"}).status_code == 400
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("mode", "group", "is_strict", "is_alone"),
     [

@@ -140,7 +140,7 @@ def submit(document, by):
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Why not.", justification="As agreed.")
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_the_changes_since_a_round_keep_what_breaks_since_the_approved_version(approved, ann, cora):
     document = documents.dump(revisions.start_draft(approved, by=ann).record)
     document["contracts"][0]["operations"][0]["path"] = "/elsewhere"

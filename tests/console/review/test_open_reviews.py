@@ -45,6 +45,7 @@ def test_the_list_names_the_people_in_whose_inbox_each_review_is(review, sign, a
             assert is_named == (row["review"] in Review.objects.waiting_for(person))
 
 
+@pytest.mark.long("review")
 def test_the_missing_signers_can_be_reminded_once_a_day(review, sign, ann, cora):
     sign(review, "consumer_lead")
     assert "Reminded Paul" in press_remind(ann)

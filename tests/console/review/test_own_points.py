@@ -1,5 +1,7 @@
 """Signing resolves the signer's open points if they ask for it, and only together with the signature."""
 
+import pytest
+
 from registry.models import Review, Thread
 from registry.services.review import pending, threads
 from tests.console.browsing import form, sign_in, text
@@ -13,6 +15,7 @@ def list_open_paths():
     return list(Thread.objects.filter(resolved_at=None).values_list("path", flat=True))
 
 
+@pytest.mark.long("review")
 def test_the_last_signer_approves_with_the_tick(review, sign, zoe):
     sign(review, *OTHER_ROLES)
     threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
@@ -27,6 +30,7 @@ def test_the_last_signer_approves_with_the_tick(review, sign, zoe):
     assert (list_open_paths(), Review.objects.get().state) == ([], "approved")
 
 
+@pytest.mark.long("review")
 def test_a_refused_signature_resolves_nothing(review, sign, zoe, cora):
     sign(review, *OTHER_ROLES)
     threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
@@ -43,6 +47,7 @@ def test_a_comment_that_goes_out_with_the_signature_stays_open(review, zoe):
     assert list_open_paths() == ["overview"]
 
 
+@pytest.mark.long("review")
 def test_a_signer_whose_open_point_blocks_the_approval_gets_a_task(review, sign, cora):
     def has_task():
         return "Your open point blocks the approval: Why?" in text(sign_in(cora).get("/"))

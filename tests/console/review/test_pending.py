@@ -89,6 +89,7 @@ def test_a_viewed_section_stays_ticked_until_it_changes(review: Review, cora: Pe
     assert client.post(f"{REVIEW_URL}viewed/", mark | {"review": "x"}).status_code == 404
 
 
+@pytest.mark.long("review")
 def test_signing_links_to_the_next_review_to_sign(
     review: Review, ann: Person, cora: Person, sign: sample_data.Signs
 ) -> None:

@@ -97,7 +97,7 @@ def test_the_same_value_in_another_unit_is_no_change(approved: Integration, ann:
     assert "No value is different." in text(client.post(CHANGE, fill(client, same)))
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: Person, sign: Any) -> None:
     client = sign_in(ann)
     posted = fill(client, FASTER)
@@ -117,7 +117,7 @@ def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integrati
     assert SIGNED["change_note"] in Review.objects.get(state="open").justifications.values()
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Person, sign: Any) -> None:
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(jitter="none"))
     client = sign_in(ann)
@@ -165,7 +165,7 @@ def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
     assert (policy.timeouts.connect_ms, policy.operations[0].timeouts.connect_ms) == (500, 321)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann: Person) -> None:
     client = sign_in(ann)
     posted = fill(client, FASTER)
@@ -176,7 +176,7 @@ def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann:
     assert (Revision.objects.latest("number").state, load_newest_policy().timeouts.connect_ms) == ("draft", 321)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_review_leaves_no_form_but_names_the_ways(approved: Integration, ann: Person) -> None:
     client = sign_in(ann)
     stale = fill(client, {"retry.max_retries": "1"})
@@ -215,7 +215,7 @@ def test_query_count_and_access(approved: Integration, ann: Person, oncall: Pers
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall: Person) -> None:
     integration, production = Integration.objects.get(), Environment.objects.get(slug="production")
     parts = {"timeouts": {"connect_ms": 321}, "operations": {"export": {"retry": {"max_retries": 1}}}}

@@ -83,7 +83,7 @@ def with_a_warning(draft: Revision, ann: Person) -> Revision:
     return save_section(draft, "contracts", contracts, by=ann)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_each_warning_asks_for_a_justification_that_reviewers_read(
     with_a_warning: Revision, ann: Person, cora: Person
 ) -> None:
@@ -106,7 +106,7 @@ def test_submission_requires_a_change_note(draft: Revision, ann: Person) -> None
     assert "The note is missing. Write a few words." in text(response)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_draft_saved_meanwhile_is_not_submitted_unread(draft: Revision, ann: Person) -> None:
     browser = sign_in(ann)
     typed = form(browser.get(SUBMIT), "submit") | {"change_note": "First"}
@@ -191,7 +191,7 @@ def test_anonymous_user_is_redirected_to_sign_in(client: Client, review: Review,
         assert (response.status_code, response["Location"].split("?")[0]) == (302, "/sign-in/")
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_changes_are_requested_with_a_comment(review: Review, cora: Person, ann: Person, sign: Signs) -> None:
     sign(review, "author")
     browser = sign_in(cora)
@@ -244,7 +244,7 @@ def test_older_rounds_stay_visible_with_their_void_signatures(
     assert browser.get(REVIEW, {"version": "\x00"}).status_code == 404
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_an_ended_round_shows_the_reviewed_version(review: Review, draft: Revision, ann: Person, sign: Signs) -> None:
     sign(review, "author")
     reviews.withdraw(review, by=ann, reason="Again, better")
@@ -262,7 +262,7 @@ def test_an_ended_round_shows_the_reviewed_version(review: Review, draft: Revisi
     assert "Version 0.1 · Withdrawn" in printed
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_new_round_shows_void_signatures_and_reason_to_sign_again(
     review: Review, draft: Revision, ann: Person, paul: Person, cora: Person, sign: Signs
 ) -> None:
@@ -289,7 +289,7 @@ def test_changes_are_shown_against_the_revision_in_force(approved: Integration, 
     assert "Effects on other integrations" not in page
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_submit_and_review_pages_show_effects_on_other_integrations(
     approved: Integration, ann: Person, cora: Person
 ) -> None:
@@ -403,7 +403,7 @@ def test_signing_is_refused_if_a_new_round_started(review: Review, draft: Revisi
     assert not SignOff.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_review_that_ended_meanwhile_is_not_signed(review: Review, ann: Person, cora: Person) -> None:
     browser = sign_in(cora)
     typed = form(browser.get(build_sign_url("consumer_lead"))) | {"password": "cora"}

@@ -43,6 +43,7 @@ def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
     assert list_new_values(sign_in(ann).get(changes_url)) == {"Pay the drivers."}
 
 
+@pytest.mark.long("review")
 def test_a_round_that_was_only_opened_does_not_replace_the_signed_one(review, ann, cora, sign):
     sign(review, "consumer_lead")
     second = submit_again(review, ann, purpose="Pay the drivers.")
@@ -52,7 +53,7 @@ def test_a_round_that_was_only_opened_does_not_replace_the_signed_one(review, an
     assert list_new_values(browser.get(f"{REVIEW}?since=seen")) == {"Pay the drivers.", "Payouts"}
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("since", ["seen", "2", "3", "-1", "x", "\x00"])
 def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, since):
     submit_again(review, ann, purpose="Pay the drivers.")

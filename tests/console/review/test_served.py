@@ -120,6 +120,7 @@ def test_a_rollout_that_was_rolled_back_is_not_repeated(client, changed, ann, zo
     assert read_settings()["revision"] == "1.0"
 
 
+@pytest.mark.long("review")
 def test_signers_see_that_the_approval_ends_a_rollout_and_a_schedule(client, changed, ann, zoe):
     Fleet(zoe).start()
     schedules.schedule(changed.in_force, get_environment(), due_at=timezone.now() + timedelta(days=1), by=zoe)

@@ -27,13 +27,13 @@ def send_submit_form(browser, **fields):
     return browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First"} | fields, follow=True)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_submitting_signs_as_author(draft, ann):
     assert "Signed as author." in text(send_submit_form(sign_in(ann), password="ann"))
     assert SignOff.objects.get().role == "author"
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("fields", [{"password": ""}, {"password": "ann", "later": "1"}])
 def test_the_author_can_sign_later(draft, ann, fields):
     assert "Sign as author next." in text(send_submit_form(sign_in(ann), **fields))
@@ -66,7 +66,7 @@ def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, a
     assert not SignOff.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_justifications_of_the_last_review_are_filled_in(draft, ann):
     parties = [party | {"team": "checkout"} for party in sample_data.DOCUMENT["parties"]]
     reviews.withdraw(submit(ann, parties=parties), by=ann, reason="Typo")
@@ -75,7 +75,7 @@ def test_justifications_of_the_last_review_are_filled_in(draft, ann):
     assert "from the last review" in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_justification_follows_a_renamed_contract_but_not_to_a_new_one(draft, ann):
     [contract] = sample_data.build_document()["contracts"]
     contract["authentication"]["header"] = "X-Token"
@@ -116,7 +116,7 @@ def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, iv
     assert "Restarted under the current rules" in text(sign_in(ann).get(f"{BASE}/changes/"))
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft, ann, ada, client, tmp_path):
     ann.groups.add(sample_data.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)

@@ -39,6 +39,7 @@ def move_to_one_team(author):
     return submit(author, parties=[party | {"team": "checkout"} for party in sample_data.DOCUMENT["parties"]])
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("role", FIVE_ROLES)
 def test_the_review_waits_as_if_it_was_never_signed(review, sign, role):
     before = describe_waiting(review)
@@ -47,6 +48,7 @@ def test_the_review_waits_as_if_it_was_never_signed(review, sign, role):
     assert describe_waiting(review) == before
 
 
+@pytest.mark.long("review")
 def test_a_team_that_leaves_the_record_is_awaited_again(approved, ann, paul, sign):
     review = move_to_one_team(ann)
     assert "teams" in review.requirement
@@ -56,6 +58,7 @@ def test_a_team_that_leaves_the_record_is_awaited_again(approved, ann, paul, sig
     assert describe_waiting(review) == before
 
 
+@pytest.mark.long("review")
 def test_the_lead_of_both_sides_withdraws_both(draft, ann, cora, sign):
     System.objects.update(team=Team.objects.get(slug="checkout"))
     review = move_to_one_team(ann)
@@ -64,6 +67,7 @@ def test_the_lead_of_both_sides_withdraws_both(draft, ann, cora, sign):
     assert [sign_off.is_withdrawn for sign_off in SignOff.objects.all()] == [True, True]
 
 
+@pytest.mark.long("review")
 def test_both_acts_are_in_the_evidence_of_the_approval(review, sign, ann, cora, tmp_path):
     sign(review, "consumer_lead", "author")
     assert "Withdraw my signature" in text(sign_in(cora).get(REVIEW))
@@ -85,6 +89,7 @@ def test_both_acts_are_in_the_evidence_of_the_approval(review, sign, ann, cora, 
     assert "review.signature_withdrawn" in (folder / "trail.jsonl").read_text()
 
 
+@pytest.mark.long("review")
 def test_neither_it_nor_an_older_one_is_carried_over(review, sign, ann, cora):
     def carry(later_round):
         reviews.sign(

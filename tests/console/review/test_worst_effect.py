@@ -21,6 +21,7 @@ def counted(approved):
     return approved
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("timeout_ms", "count"), [(60, 1), (300, 0)])
 def test_the_worst_effect_stands_once(counted, ann, paul, timeout_ms, count):
     draft = revisions.start_draft(counted, by=ann)

@@ -42,6 +42,7 @@ def test_the_wheel_is_what_hatchling_builds(client, tmp_path):
     assert describe_wheel(download(client, "python")) == describe_wheel(wheel)
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.programs
 def test_the_tarball_has_what_npm_packs(client):
     [package] = json.loads(run_command([find_program("npm"), "pack", "--dry-run", "--json"], PROJECT / "sdk/node"))

@@ -165,7 +165,7 @@ def test_review_dates_are_set_among_the_review_settings(set_up):
 # --- the first integration --------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_new_integration_adds_its_systems_and_teams(set_up):
     page = set_up.post(NEW, SIDES, follow=True)
     assert "Added to the catalog: team Shop, system Web shop and external system Stripe." in text(page)

@@ -135,7 +135,7 @@ def test_the_rows_of_a_schema_are_escaped():
     assert schema_rows(properties.Table((row,))).count("&lt;img&gt;") == 4
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("total", "is_coloured"), [(20, True), (21, False)])
 def test_a_large_record_shows_its_folded_schemas_without_colours(client, ann, total, is_coloured):
     contracts = [{"name": f"api-{n}", "operations": [{"request_schema": '{"title":"<img>"}'}]} for n in range(total)]

@@ -102,7 +102,7 @@ def test_discarding_critical_letters_requires_two_people(
     assert actions.discard(source, [letter.pk], reason="Seen, they are", by=cora) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_two_person_discard_threshold_counts_across_batches(
     source: DeadLetterSource, ops_on_call: Person, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -95,6 +95,7 @@ def test_bulk_action_skips_letters_that_arrived_after_the_preview(
         bulk_actions.apply(fresh, bulk_actions.Confirmation.decode("forged"), reason="Because", by=ops_on_call)
 
 
+@pytest.mark.long("dead_letters")
 def test_a_message_that_someone_worked_on_after_the_preview_is_not_discarded(source, ops_on_call):
     untouched, edited, reopened, assigned, noted = (letters.create_letter(source) for _ in range(5))
     actions.add_note(untouched, text="Can go", by=ops_on_call)

@@ -77,7 +77,7 @@ def count_by_group(source) -> list[tuple[int, int, int]]:
     return [(g.letters, g.dead_letters.count(), sum(g.hours.values_list("letters", flat=True))) for g in groups]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_five_thousand_failures_of_ten_causes_are_ten_unmixed_groups():
     generator, causes_by_key = random.Random(1), defaultdict(set)
     for number in range(5_000):

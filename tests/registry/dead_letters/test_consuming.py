@@ -101,6 +101,7 @@ def test_known_message_id_identifies_a_redelivered_batch_after_many_kills(
     assert (DeadLetter.objects.count(), count_imbalance()) == (TWINS + 1, 0)
 
 
+@pytest.mark.long("dead_letters")
 def test_letters_identical_to_an_acknowledged_batch_are_new(queue: DeadLetterSource, world: QuorumWorld) -> None:
     world.put(get_queue_place(queue), (b"another", (), None, "evt-1"))
     with pytest.raises(SimulatedKill):

@@ -47,7 +47,7 @@ def search(source: DeadLetterSource, **asked: Any) -> list[DeadLetter]:
     return forward
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("nearby", [1, 5_000])
 def test_letters_can_be_filtered_by_every_property(
     source: DeadLetterSource, approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch, nearby: int
@@ -127,7 +127,7 @@ def test_search_words_follow_changes_to_the_letter(source: DeadLetterSource) -> 
     assert LetterWords.objects.get(pk=letter.pk).words == "E\nR\nOther\nevt\nk"
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_common_and_rare_searches_use_indexes(source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pages, "MAX_SCANNED_ROWS", 100)
     with database.as_owner() as cursor:

@@ -60,7 +60,7 @@ def get_problem(action: Callable[..., Any], **kwargs: Any) -> tuple[str, str]:
     return problem.path, problem.message
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_team_lead_defines_a_source_in_counting_mode(define: Define, cora: Person) -> None:
     source = define(masked=["customer.email", " "], searchable=["order"])
     assert (source.mode, source.masked, source.searchable, source.harvested) == (
@@ -174,6 +174,7 @@ def test_repeated_change_is_saved_with_one_event(define: Define, cora: Person) -
     assert Event.objects.filter(kind="source.changed").count() == 1
 
 
+@pytest.mark.long("dead_letters")
 def test_new_mask_is_applied_to_stored_letters(define: Define, cora: Person) -> None:
     source = define(searchable=["tenant", "email"])
     quoted = "$.email: 'ann@example.com' is not of type 'integer'"

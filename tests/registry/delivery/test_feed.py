@@ -165,7 +165,7 @@ def test_unwritable_folder_only_disables_the_snapshot_file(followed: ManualFeed,
     assert snapshot_file.load(followed.feed.file) is None
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_unreachable_database_is_retried(transactional_db: None, tmp_path: Path) -> None:
     changes: list[Change] = []
     feed = Feed("postgresql:///registry?host=/nowhere", changes.append, file=tmp_path / "snapshot")

@@ -79,6 +79,7 @@ def test_a_garbled_override_is_refused_by_field_unless_it_is_within_bounds(contr
         check_bounds(outcome)
 
 
+@pytest.mark.long("releases")
 @given(policy=PLAUSIBLE_POLICIES)
 def test_a_plausible_override_is_served_within_bounds(policy):
     outcome = apply_override(RECORD, "production", {"contracts": {"payments-api": policy}})

@@ -38,7 +38,7 @@ def recycle(fleet: Fleet, workers: list[Process], every_s: float, *, is_killed: 
     fleet.repeat(1 / every_s, replace_one)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("limits", [(MINUTE,), (MINUTE, SECOND, replace(QUOTA, calls=500_000))], ids=["one", "all"])
 @pytest.mark.parametrize("burst", [1, 5])
 @pytest.mark.parametrize("load", [0.25, 0.5])
@@ -106,7 +106,7 @@ def test_overloaded_fleet_keeps_to_a_limit_per_second() -> None:
     assert max(fleet.count_calls(10, 70, seconds=1)) <= 110
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("is_killed", [False, True], ids=["closed", "killed"])
 def test_short_jobs_do_not_exceed_the_limit(is_killed: bool) -> None:
     fleet = Fleet(MINUTE)
@@ -125,7 +125,7 @@ def test_calls_that_wait_are_sent_evenly() -> None:
     assert min(fleet.count_calls(0, 150, seconds=5)) >= 10
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_shares_last_through_an_outage_and_are_not_given_out_twice_after_it() -> None:
     fleet = Fleet(replace(MINUTE, calls=1_200))
     fleet.outage = (140, 240)
@@ -135,7 +135,7 @@ def test_shares_last_through_an_outage_and_are_not_given_out_twice_after_it() ->
     assert 0.75 * 1_200 <= min(counts) <= max(counts) <= 1.1 * 1_200
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("older", ["registry", "SDKs"])
 def test_fleet_with_older_parts_keeps_its_pace(older: str) -> None:
     fleet = Fleet(MINUTE)
@@ -146,7 +146,7 @@ def test_fleet_with_older_parts_keeps_its_pace(older: str) -> None:
     assert 0.8 * 600 <= min(fleet.count_calls(15, 150)) <= max(fleet.count_calls(0, 150)) <= 1.1 * 600
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_daily_quota_is_used_up_but_not_exceeded() -> None:
     fleet = Fleet(replace(QUOTA, calls=5_000))
     recycle(fleet, start_workers(fleet, 20, 40), 3)

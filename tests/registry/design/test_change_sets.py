@@ -18,7 +18,7 @@ def iter_changes():
         yield case, documents.parse(case.build_document(case.old)), documents.parse(case.build_document(case.new))
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_the_lines_show_every_field():
     for case, old, new in iter_changes():
         for before, after in ((old, new), (None, new), (new, DesignRecord())):
@@ -29,7 +29,7 @@ def test_the_lines_show_every_field():
             assert find_largest_group(summaries) == {0, 1, 2}, case.address
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_every_field_is_copied():
     for case, old, new in iter_changes():
         if case.address.startswith("attachments"):

@@ -92,7 +92,7 @@ def edit_by_hand(facts, edits):
     return facts
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_copy_equals_the_edit_by_hand():
     chance = random.Random(1)
     outcomes: Counter[str] = Counter()

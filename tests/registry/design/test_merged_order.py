@@ -56,7 +56,7 @@ def apply_as_change_set(base, mine, theirs):
     return apply_edits(theirs, copy.edits), bool(copy.doubts)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize("build", [build_steps, build_columns])
 @pytest.mark.parametrize("combine", [take_up, apply_as_change_set])
 def test_no_order_that_a_side_decided_is_lost_without_a_question(build, combine):

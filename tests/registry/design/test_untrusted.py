@@ -47,6 +47,7 @@ def test_any_text_is_read_or_refused(text: str) -> None:
             parse_untrusted(text, kind)
 
 
+@pytest.mark.long("authoring")
 @given(st.binary(max_size=60))
 def test_any_bytes_are_read_or_refused(text: bytes) -> None:
     with contextlib.suppress(InvalidRecord):

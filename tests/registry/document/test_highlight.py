@@ -15,6 +15,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.long("document")
 @given(VALUES)
 @example({'$:%s"': ["<b>true</b>", "\\", -1e-20, 1e30, False, None], "": {"100%": '": 1'}})
 def test_json_is_marked_like_any_other_source(value):

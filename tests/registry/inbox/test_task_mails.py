@@ -139,7 +139,7 @@ def test_a_redrive_is_decided_from_its_mail_and_its_requester_hears_it(button, d
     assert "I have read the log." in answer
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_whoever_asked_for_a_retirement_hears_of_it(olga, approved, zoe):
     situations.retire(approved, olga)
     lifecycle.agree_to_retire(approved, by=zoe)

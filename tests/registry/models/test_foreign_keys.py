@@ -70,7 +70,7 @@ def edit(draft, by):
     assert draft.edits.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_proposal_is_deleted_with_all_that_refers_to_it(review, ann, cora, sign):
     integration = review.integration
     sign(review, "consumer_lead")

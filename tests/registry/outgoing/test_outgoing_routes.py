@@ -136,6 +136,7 @@ def test_prometheus_and_single_sign_on_use_the_proxy_and_the_authority(proxy, po
     assert "OUTGOING_CA_FILE" in ProviderAnswer.objects.get().refusal
 
 
+@pytest.mark.long("authoring")
 @pytest.mark.programs
 def test_mail_trusts_the_authority_and_uses_no_proxy(proxy, port, settings):
     settings.MAILERS = {"default": parse_mail_url(f"smtps://localhost:{port}")}

@@ -157,6 +157,7 @@ def test_retired_integrations_rank_last(ledger: Integration, ann: Person) -> Non
     assert names == ["Payments to ledger", "Orders to payments", "Payments"]
 
 
+@pytest.mark.long("authoring")
 def test_only_the_newest_record_is_found(ledger: Integration, draft: Revision, ann: Person) -> None:
     revisions.save(draft, sample_data.build_document(contracts=[]), by=ann, if_match=draft.etag)
     assert list_hits("payments-api", ann) == []

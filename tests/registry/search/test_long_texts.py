@@ -109,6 +109,7 @@ def test_a_phrase_is_found_exactly_if_the_note_has_it(ann: Person) -> None:
     assert [phrase for phrase in phrases if not search(browser, f'background -"{phrase}"')] == expected
 
 
+@pytest.mark.long("authoring")
 def test_a_long_note_is_one_text_for_several_words(ann: Person) -> None:
     browser = create_record(ann, notes=[NOTES["the longest"]])
     first, last = RARE_WORDS[0], RARE_WORDS[-1]

@@ -77,7 +77,7 @@ def test_messages_for_ones_own_machine_account_take_a_second_person(machine, ada
     assert (start(MOVE, ada).state, load_team()) == (Reorganisation.State.WAITING, "payments")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_subject_has_one_waiting_request(waiting, ada):
     with pytest.raises(Conflict, match="already waits for a second person"):
         start(MOVE, ada)
@@ -108,7 +108,7 @@ def test_the_request_of_a_former_administrator_is_not_carried_out(waiting, ada, 
     assert load_team() == "payments"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_an_approval_rule_follows_its_team_into_a_merger(catalog, ada):
     rule = approvals.save_rule(
         name="Money", weight=1, minimums={"author": 1, "approver": 2}, teams=["payments"], by=ada
@@ -126,21 +126,21 @@ def test_a_merger_moves_only_the_webhooks_of_the_old_team(catalog, ada):
     assert dict(Webhook.objects.values_list("name", "team")) == {"payments": "checkout", "platform": "platform"}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(("old_team", "team"), [("platform", "checkout"), ("checkout", "platform")])
 def test_a_merged_team_signs_in_the_roles_of_both(catalog, ada, old_team, team):
     start(("merge", old_team, team), ada)
     assert Team.objects.get(slug=team).is_platform
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_member_who_leads_another_team_stays_a_member_in_a_merger(catalog, ada, ivy):
     Membership.objects.create(team=catalog.teams["payments"], person=ivy)
     start(("merge", "payments", "checkout"), ada)
     assert dict(ivy.memberships.values_list("team__slug", "is_lead")) == {"checkout": False, "platform": True}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_an_open_review_can_be_signed_after_two_mergers(review, ada, mallory):
     entries.save_team(slug="billing", name="Billing", by=ada)
     entries.save_team(slug="finance", name="Finance", leads=[mallory], by=ada)

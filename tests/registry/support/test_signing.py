@@ -38,7 +38,7 @@ def test_after_rotation_old_signatures_verify_and_new_ones_use_the_new_key(
     assert {old, new} <= {key["id"] for key in published["keys"]}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_signatures_of_an_unlisted_key_do_not_verify(review: Review, sign: Callable[..., None], settings: Any) -> None:
     sign(review)
     rotate(settings)

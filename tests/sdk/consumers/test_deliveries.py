@@ -43,6 +43,7 @@ def count_calls(providers):
     return sum(len(provider.seen) for provider in providers.values())
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize(("case", "state"), list(list_cases()))
 def test_answers(consumer, registry, ledger, providers, case, state):
     if state != "unsigned":

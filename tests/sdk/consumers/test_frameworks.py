@@ -73,6 +73,7 @@ def add_effect(session):
     session.add(Effect(event="plain"))
 
 
+@pytest.mark.long("sdks")
 def test_on_commit_runs_once_and_sees_the_effect(receive, shop, ledger):
     seen_effects = []
 
@@ -244,6 +245,7 @@ def test_a_pool_of_sqlalchemy_leaves_a_read_only_database(consumer, engine):
     pooled.dispose()
 
 
+@pytest.mark.long("sdks")
 def test_an_asynchronous_pool_leaves_a_read_only_database(consumer, engine):
     async def receive_twice():
         pooled = create_async_engine(engine.url)

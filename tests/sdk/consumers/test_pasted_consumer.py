@@ -132,6 +132,7 @@ def test_before_a_signature_a_failure_neither_stops_it_nor_is_lost(shop):
         wait_until(lambda: shop.list_effects() == ["first", "last", "bad"], 60)
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("kind", ["redis"])
 def test_the_url_may_ask_for_text(shop):
     separator = "&" if "?" in shop.variables["BROKER_URL"] else "?"

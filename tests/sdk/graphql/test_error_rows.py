@@ -64,6 +64,7 @@ def read_marks(by: Person, **changes: object) -> list[bool]:
     return ["Counts as failed" in row.text for row in page.select("[data-list$=errors] tbody tr:not(.is-new)")]
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("field", ["optional", "required"])
 def test_the_marked_rows_are_those_that_open_the_breaker(ann: Person, field: str) -> None:
     statuses = [int(status[:3].replace("xx", "06" if status == "4xx" else "00")) for status, *_ in ROWS]
@@ -71,10 +72,12 @@ def test_the_marked_rows_are_those_that_open_the_breaker(ann: Person, field: str
     assert read_marks(ann) == openings == [counts for *_, counts in ROWS]
 
 
+@pytest.mark.long("sdks")
 def test_the_protocol_is_enough_to_mark_the_rows(ann: Person) -> None:
     assert read_marks(ann, retries_only_queries=None) == [counts for *_, counts in ROWS]
 
 
+@pytest.mark.long("sdks")
 def test_no_row_is_marked_if_the_sdks_read_no_answers(ann: Person) -> None:
     assert read_marks(ann, **REST) == [False] * len(ROWS)
 

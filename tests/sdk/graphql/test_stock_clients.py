@@ -54,6 +54,7 @@ def send_with_node(settings, url, library):
     return run_command(command, install_node_packages().parent, TRIAL=trial).splitlines()
 
 
+@pytest.mark.long("sdks")
 @pytest.mark.parametrize("library", ["gql", "apollo", "apollo by GET", "graphql-request"])
 def test_queries_are_retried_and_an_outage_opens_the_breaker(settings, library):
     with Shop() as shop:

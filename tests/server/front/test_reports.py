@@ -52,6 +52,7 @@ def test_answer_and_rows_are_those_of_a_web_process(front: Front, secret: str) -
     assert first == second and first[:2] == (["slow-calls"], True)
 
 
+@pytest.mark.long("servers")
 def test_concurrent_and_repeated_reports_count_each_call_once(front: Front, secret: str) -> None:
     bodies = [build_body(f"instance-{number}", calls=number) for number in range(1, 21)] * 3
     with ThreadPoolExecutor(60) as pool:
@@ -62,6 +63,7 @@ def test_concurrent_and_repeated_reports_count_each_call_once(front: Front, secr
     assert InstanceReport.objects.values("reported_at").distinct().count() < 20, "they are written together"
 
 
+@pytest.mark.long("servers")
 def test_shares_of_concurrent_instances_stay_below_the_limit(front: Front, secret: str) -> None:
     integrations = {SLUG: {"shares": {"payments-api": {"calls_per_minute": 600, "demand": 0, "sent": 0}}}}
     bodies = [build_body(f"instance-{number}", integrations=integrations) for number in range(10)]
@@ -95,6 +97,7 @@ def test_unusual_reports_reach_a_web_process_whole(front: Front, secret: str, ad
     assert not Instance.objects.exists()
 
 
+@pytest.mark.long("servers")
 def test_report_that_cannot_be_written_reaches_a_web_process(front: Front, secret: str) -> None:
     post(front, secret, build_body(calls=5))
     assert front.state.writer and front.state.writer._database

@@ -99,6 +99,7 @@ def test_foreign_integration_looks_like_a_missing_integration(front: Front, rele
     assert existing[2].replace(b"orders-to-payments", b"") == missing[2].replace(b"nowhere", b"")
 
 
+@pytest.mark.long("servers")
 def test_a_new_release_is_served_at_once(front: Front, release: Release, token: tuple[Token, str], zoe: Person) -> None:
     assert wait_until(lambda: front.query(build_request(ADDRESS, token[1]))[1].get("etag") == release.etag)
     newer = releases.publish(release.revision, release.environment, by=zoe)

@@ -32,6 +32,7 @@ def hold_ports():
             holder.kill()
 
 
+@pytest.mark.long("servers")
 def test_no_port_is_returned_twice():
     with hold_ports() as first_ports, hold_ports() as second_ports:
         assert len(first_ports | second_ports) == 2 * COUNT

@@ -18,6 +18,7 @@ def start(script, tmp_path, is_ready):
     return processes.start_until_ready(launch, is_ready, name="The server", log=log, seconds=0.1)
 
 
+@pytest.mark.long("servers")
 def test_slow_server_is_awaited_beyond_the_time_for_restarts(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(processes, "NOTE_EVERY_S", 0.2)
     ready = tmp_path / "ready"

@@ -109,6 +109,7 @@ def test_an_import_without_errors_ends_in_the_draft(catalog, ann):
     assert response["Location"] == "/integrations/slots/design/"
 
 
+@pytest.mark.long("importing")
 def test_a_draft_keeps_its_operations_if_too_many_are_ticked(catalog, ann):
     browser = sign_in(ann)
     confirm(browser, upload_file(browser, write_openapi(range(2)), "a.json"))

@@ -51,6 +51,7 @@ def browser(integration, ann, sign, monkeypatch):
     return browser
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(
     ("side", "later_edits", "is_replaced"),
     [

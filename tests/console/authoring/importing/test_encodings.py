@@ -17,6 +17,7 @@ def resubmit(browser, page, **fields):
     return browser.post(page.request["PATH_INFO"], sent)
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(("encoding", "name"), NAMES.items())
 def test_a_sheet_is_read_in_the_chosen_encoding(catalog, ann, encoding, name):
     browser = sign_in(ann)

@@ -82,7 +82,7 @@ def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revi
     assert f"{ADDRESS} is already in the draft, for production." in text(page)
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("description", ["Production", "Sandbox"])
 def test_a_url_that_was_left_out_stays_out_of_a_second_import(
     browser: Client, draft: Revision, ann: Person, description: str
@@ -109,6 +109,7 @@ def test_a_ticked_operation_decides_an_open_type(browser: Client) -> None:
     assert resubmit(browser, page, type="bidirectional").context["preview"].record.overview.type == "bidirectional"
 
 
+@pytest.mark.long("importing")
 def test_a_single_change_is_in_the_singular(browser: Client, draft: Revision) -> None:
     page = upload_file(browser, "sla: {rto: PT4H}\nschema_version: 1\n", url=IMPORT_INTO_DRAFT)
     assert "1 change from file.yaml is in the draft." in text(browser.get(resubmit(browser, page, create="1").url))
@@ -142,7 +143,7 @@ def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
     assert "Design still shows the operations and schemas of 1.0." in review_page
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_a_second_import_only_asks_where_both_have_changed(browser: Client, draft: Revision, ann: Person) -> None:
     content = STOCK.replace("operationId:", "summary: Read the count\n      operationId:")
     resubmit(browser, upload_file(browser, content, url=IMPORT_INTO_DRAFT), all="theirs", create="1")

@@ -9,7 +9,7 @@ from registry.services.authoring import verdicts
 from registry.services.importing import description_updates
 from tests.console.document.blocks import SLUG, load_revision, parse, read_text, start, store
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("importing")
 OLD = "type Query { audit(day: Int): ID card: ID cards: ID } type Mutation { card: ID pay(cents: Int): ID }"
 NEW = "type Query { audit: ID card: ID cards: ID more: ID } type Mutation { card: ID pay: ID }"
 TICKS = ["query card", "mutation pay"]

@@ -445,6 +445,7 @@ def test_suggestions_are_quoted_and_fill_nothing_unless_ticked(browser: Client) 
     assert set(get_current_draft("slot-booking").document) == {"notes"}
 
 
+@pytest.mark.long("importing")
 def test_answers_and_ticked_suggestions_make_a_record_whose_page_begins_with_its_text(browser: Client) -> None:
     page = upload_file(browser, FREE_DOCUMENT, "slots.md")
     keys = list_keys(page, "POST /slots")

@@ -82,6 +82,7 @@ def test_a_topic_has_only_the_consumer_group_that_the_file_states(browser, actio
     assert (topic.consumer_groups, topic.producer) == (groups, producer)
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(
     ("content", "old", "new", "offers"),
     [(EVENTS, "V1", "V2", ["Event FreedV1", "Topic freedV1"]), (DOCKS, "/locks", "/keys", ["GET /locks"])],

@@ -72,6 +72,7 @@ def test_one_button_creates_the_drafts_and_lists_only_them(ann, integration):
     assert System.objects.get(slug="billing").is_external
 
 
+@pytest.mark.long("importing")
 def test_values_that_need_a_decision_stay_text(ann):
     browser = sign_in(ann)
     page = upload(browser, write_page(0), write_page(2))
@@ -121,6 +122,7 @@ def test_the_change_set_repeats_what_stayed_text(ann, zoe, is_alone):
     assert sentence in text(steps.open_page(zoe))
 
 
+@pytest.mark.long("importing")
 def test_a_system_that_was_typed_in_the_first_form_is_used(ann):
     browser = sign_in(ann)
     page = upload(browser, write_page(0), write_page(3), consumer="Portal")
@@ -131,6 +133,7 @@ def test_a_system_that_was_typed_in_the_first_form_is_used(ann):
     assert "As the consumer, the document names Web Shop." in record.notes[-1].text
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("is_alone", [True, False])
 def test_the_old_version_status_and_approvals_are_a_note_and_no_signature(ann, is_alone):
     browser = sign_in(ann)
@@ -145,6 +148,7 @@ def test_the_old_version_status_and_approvals_are_a_note_and_no_signature(ann, i
     assert (draft.version, draft.state, Review.objects.count(), SignOff.objects.count()) == ("0.1", "draft", 0, 0)
 
 
+@pytest.mark.long("importing")
 def test_a_corrected_system_replaces_the_stated_one_everywhere(ann):
     browser = sign_in(ann)
     press(browser, upload(browser, write_page(0), write_page(1)), team="Checkout", **{"provider-0": "payment-service"})
@@ -154,6 +158,7 @@ def test_a_corrected_system_replaces_the_stated_one_everywhere(ann):
     assert "As the provider, the document names Warehouse." in record.notes[-1].text
 
 
+@pytest.mark.long("importing")
 def test_a_zip_with_word_html_text_and_a_picture(ann):
     word = archives.pack([("word/document.xml", b"<broken")])
     files = [("wiki/a.md", b"# Pictured\n\nSee ![it](img/a.png).\n"), ("wiki/img/a.png", PIXEL), ("wiki/d.docx", word)]
@@ -205,6 +210,7 @@ def test_each_row_gets_its_own_outcome_and_keeps_what_was_typed(ann):
     assert System.objects.filter(slug="stranger", team__slug="payments").exists()
 
 
+@pytest.mark.long("importing")
 def test_a_second_press_creates_nothing_more(ann):
     browser = sign_in(ann)
     page = upload(browser, ("a.md", write_prose("One")), ("b.md", write_prose("Two")))
@@ -243,6 +249,7 @@ def test_nothing_is_created_without_a_tick(ann):
     assert "No document is ticked" in text(press(browser, page, **{"take-0": None, "take-1": None}))
 
 
+@pytest.mark.long("importing")
 def test_reading_that_runs_out_of_time_is_continued(ann, monkeypatch):
     monkeypatch.setattr(document_batches, "MAX_SECONDS", 0)
     browser = sign_in(ann)
@@ -252,6 +259,7 @@ def test_reading_that_runs_out_of_time_is_continued(ann, monkeypatch):
     assert sorted(Integration.objects.values_list("name", flat=True)) == ["First", "Two"]
 
 
+@pytest.mark.long("importing")
 def test_an_api_with_its_pages_can_still_be_imported_as_one(ann):
     browser = sign_in(ann)
     page = upload(browser, API, ("README.md", write_prose("Pets")), ("CHANGES.md", write_prose("Changes")))
@@ -307,6 +315,7 @@ def test_a_further_party_keeps_the_team_that_the_document_states(ann):
     assert System.objects.filter(slug="esb", team__slug="platform").exists()
 
 
+@pytest.mark.long("importing")
 def test_a_table_that_was_read_needs_no_query_for_each_row(ann):
     browser, limit = sign_in(ann), QueryLimit(20)
     for count in (3, 12):
@@ -315,6 +324,7 @@ def test_a_table_that_was_read_needs_no_query_for_each_row(ann):
             browser.get(url)
 
 
+@pytest.mark.long("importing")
 def test_a_system_that_a_colleague_adds_at_the_same_time_is_used(ann, ada, catalog, monkeypatch):
     save_system = entries.save_system
 

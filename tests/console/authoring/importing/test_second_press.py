@@ -28,7 +28,7 @@ def test_a_second_press_leads_to_the_draft_and_changes_nothing(integration, ann,
     assert (get_current_draft(slug).etag, Integration.objects.count()) == (etag, count)
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_a_new_upload_of_the_same_file_is_no_second_press(catalog, ann):
     browser = sign_in(ann)
     resubmit(browser, upload_file(browser, ORDERS), name="Judged", create="1")

@@ -127,7 +127,7 @@ def test_a_cell_that_is_not_understood_stays_a_note_and_its_row_is_named(client,
     assert (again.context["plan"].count, again.context["plan"].corrections, Integration.objects.count()) == (0, {}, 5)
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize(
     ("heading", "cell", "total_ms"),
     [
@@ -187,7 +187,7 @@ def test_nothing_is_created_from_assignments_that_the_preview_has_not_shown(clie
         assert Integration.objects.count() == count
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_a_correction_keeps_the_fields_that_the_new_sheet_lacks(client, ann):
     import_sheet(client, ann, write_sheet("file", "a.csv"), {"Extra": FILE_COLUMNS["File name"]})
     url = upload(client, ann, write_sheet("file", "hourly"))

@@ -27,6 +27,7 @@ def preview(client, person, sheet):
     return url, form(client.get(url), "assignments")
 
 
+@pytest.mark.long("importing")
 def test_a_large_sheet_runs_in_the_worker_and_its_result_repeats_what_stayed_text(client, ann):
     url, fields = preview(client, ann, write_sheet(LARGE))
     progress_url = client.post(url, fields)["Location"]
@@ -41,6 +42,7 @@ def test_a_large_sheet_runs_in_the_worker_and_its_result_repeats_what_stayed_tex
     assert Integration.objects.count() == LARGE
 
 
+@pytest.mark.long("importing")
 def test_a_refused_last_row_leaves_nothing_and_brings_the_preview_back(client, ann):
     url, fields = preview(client, ann, write_sheet(LARGE) + "\nNew,Shop,Tax,REST,,")
     progress_url = client.post(url, fields | {"means:words:Purpose": "take"})["Location"]
@@ -53,6 +55,7 @@ def test_a_refused_last_row_leaves_nothing_and_brings_the_preview_back(client, a
     assert not System.objects.exists() and not Integration.objects.exists()
 
 
+@pytest.mark.long("importing")
 def test_the_worker_refuses_a_plan_whose_effect_has_changed(client, ann):
     url, fields = preview(client, ann, write_sheet(LARGE))
     progress_url = client.post(url, fields)["Location"]
@@ -72,6 +75,7 @@ def test_a_later_press_shows_the_result_of_the_first(client, ann):
     assert Integration.objects.count() == 2
 
 
+@pytest.mark.long("importing")
 def test_both_presses_of_a_double_click_show_the_result(transactional_db, ann):
     clients = [sign_in(ann), sign_in(ann)]
     url, fields = preview(clients[0], ann, write_sheet(5))

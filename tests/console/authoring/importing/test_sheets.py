@@ -117,7 +117,7 @@ def test_a_workbook_keeps_its_zeros_and_names_struck_rows(ann, name):
     assert (Integration.objects.get().name, second.count) == (name, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_columns_give_the_url_timeout_and_retries_only_from_plain_cells(client, ann, catalog):
     rows = [
         "A,B,REST,https://b.example.com,2.5,0",

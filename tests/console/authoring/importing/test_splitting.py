@@ -19,6 +19,7 @@ def split(person, headings):
     return resubmit(browser, upload_file(browser, DOCUMENT, "feeds.md"), only=headings, split="1", create="1")
 
 
+@pytest.mark.long("importing")
 def test_each_heading_becomes_a_draft_without_the_others_text(catalog, ann):
     assert split(ann, ["Orders", "Feed 1"]).status_code == 302
     drafts = {draft.integration.name: str(draft.document) for draft in Revision.objects.all()}

@@ -23,7 +23,7 @@ def import_document(client, person, retry):
     return [" ".join(page.text.split()) for page in pages]
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_unread_text_is_quoted_instead_of_overruled(catalog, client, ann):
     preview, draft, submit = import_document(client, ann, "A refund goes out once.")
     assert "How long may an outage last?" not in preview and "How much data may be lost?" in preview
@@ -34,7 +34,7 @@ def test_unread_text_is_quoted_instead_of_overruled(catalog, client, ann):
     assert "Without a number here, each service decides." in draft
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_only_a_ticked_value_is_taken_and_its_words_become_the_paragraph(catalog, client, ann):
     client.force_login(ann)
     page = upload_file(client, f"{LIMITED}{OVERVIEW}\n\nPurpose: Pay back.", "a.md")

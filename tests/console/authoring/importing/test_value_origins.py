@@ -101,6 +101,7 @@ def test_each_value_comes_from_the_file_or_an_answer(ann, catalog, client_for, n
     assert not faults, "\n".join(faults)
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("name", [name for name in WRITTEN if not name.startswith(("unused", "with"))])
 def test_the_envelope_is_asked_for_once_unless_the_file_states_it(ann, catalog, name):
     is_stated = "specversion" in read_file(name) or "cloudevents" in read_file(name)

@@ -103,6 +103,7 @@ def test_redis_transfers_little_more_than_the_byte_limit(
     assert after["total_net_output_bytes"] - before["total_net_output_bytes"] < 2 * max_bytes
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize("world", LOGS, indirect=True)
 def test_single_collection_spans_several_reads(
     world: World, place: QueueAddress, approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch

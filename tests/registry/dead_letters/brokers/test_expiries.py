@@ -227,6 +227,7 @@ def test_a_parked_message_shows_its_error_and_returns_to_its_consumer(founder, r
     assert sorted(json.loads(body)["refund"] for *_, body in refunds.receive()) == list(range(COUNT))
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize(("fail", "title"), [(park, "Cause not known"), (expire, "expired")])
 def test_messages_of_an_earlier_release_are_judged_too(founder, refunds, fail, title):
     fail(refunds)

@@ -39,6 +39,7 @@ def source(approved, urls, topic, oncall, monkeypatch):
     return letters.create_source(approved, broker, by=oncall, topic=topic.name, topic_kind=topic.kind)
 
 
+@pytest.mark.long("brokers")
 def test_a_redrive_waits_for_room(source, world, topic, oncall):
     channel = world.connection.channel()
     channel.confirm_delivery()

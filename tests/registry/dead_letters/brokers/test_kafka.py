@@ -114,6 +114,7 @@ def test_share_group_letters_report_failure_details_and_omissions(itself: tuple[
         assert failure.attempts == 1
 
 
+@pytest.mark.long("brokers")
 def test_letter_without_a_copied_record_is_marked(place: QueueAddress) -> None:
     headers = [("__dlq.errors.topic", b"orders"), ("__dlq.errors.offset", b"12")]
     KafkaWorld(place.url).put_values(place, (None, headers), (b"copied", headers), (None, []))

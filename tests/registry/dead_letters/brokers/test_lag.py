@@ -74,6 +74,7 @@ def test_nats_lag_counts_unacknowledged_messages(nats_url: str) -> None:
             read_lag(world, world.build_missing_place())
 
 
+@pytest.mark.long("brokers")
 def test_kafka_counts_from_the_committed_offset(tmp_path: Path) -> None:
     with servers.run_mock_kafka(tmp_path) as url, closing(KafkaWorld(url)) as world:
         place = world.place()

@@ -207,6 +207,7 @@ def test_dotted_name_must_be_the_only_subject_of_a_stream(world: NatsWorld) -> N
             other.measure_depth()
 
 
+@pytest.mark.long("brokers")
 def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     settings = tmp_path / "nats.conf"
     settings.write_text("authorization { users: [{user: u, password: p, permissions: {publish: other}}] }\n")

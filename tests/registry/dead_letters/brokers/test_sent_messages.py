@@ -126,6 +126,7 @@ def test_empty_rabbitmq_queue_is_no_evidence(urls: Urls) -> None:
             client.read_since(datetime.now(UTC))
 
 
+@pytest.mark.long("brokers")
 def test_rabbitmq_stream_is_read_back(urls: Urls) -> None:
     with (
         closing(StreamWorld(urls[servers.run_rabbitmq])) as world,
@@ -137,6 +138,7 @@ def test_rabbitmq_stream_is_read_back(urls: Urls) -> None:
             ask(client, GROUP)
 
 
+@pytest.mark.long("brokers")
 def test_sqs_messages_in_flight_and_an_early_zero_are_no_evidence(urls: Urls) -> None:
     with (
         closing(SqsWorld(urls[servers.run_sqs])) as world,

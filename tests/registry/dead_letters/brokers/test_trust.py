@@ -57,6 +57,7 @@ def credentials(monkeypatch: pytest.MonkeyPatch) -> str:
     return "env:BROKER_NATS"
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize("tls_info", ["", ',"tls_required":false', ',"tls_available":true'])
 def test_password_is_never_sent_to_a_server_without_tls(approved: Integration, credentials: str, tls_info: str) -> None:
     server = FakeNatsServer(
@@ -187,6 +188,7 @@ class MovingRedisServer:
         self.other.close()
 
 
+@pytest.mark.long("brokers")
 def test_redis_client_does_not_follow_a_move_to_another_host(
     approved: Integration, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
@@ -221,6 +223,7 @@ def ours(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", PASSWORD)
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize("login", ["", "key@", "key:@", ":secret@"])
 def test_sqs_never_uses_the_machine_credentials(ours: None, login: str) -> None:
     with servers.run_recording_sqs() as (url, heard):

@@ -30,6 +30,7 @@ def world(urls: dict[object, str], request: pytest.FixtureRequest, monkeypatch: 
     broker_world.close()
 
 
+@pytest.mark.long("brokers")
 @pytest.mark.parametrize("cuts", [False, True], ids=["silent", "cut"])
 @pytest.mark.parametrize("world", SILENT, indirect=True)
 def test_unconfirmed_send_has_an_unknown_outcome(world: World, cuts: bool) -> None:

@@ -94,7 +94,7 @@ def expire_lease(source: DeadLetterSource) -> None:
     DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=timezone.now() - timedelta(seconds=1))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letters_are_copied_once_and_stay_in_the_stream(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(3))
     assert collecting.collect(stream.pk) == 3

@@ -127,7 +127,7 @@ def test_a_newly_masked_value_no_longer_matches(source, cora):
     assert not content_search.find_or_start(change_source(source, cora, masked=["order"]), "A-1").matches
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_field_made_searchable_later_is_indexed_for_stored_messages(source, ann, cora):
     large_body = json.dumps({"order": "A-1", "padding": "x" * 500_000}).encode()
     bodies = [b'{"order": "A-1"}', large_body, b"\xff"]

@@ -125,6 +125,7 @@ def show(payload, masks=()):
     return "\n".join([content.body, content.readable, *(header.value for header in content.headers)])
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("kind", DOCUMENTS)
 def test_a_credential_in_a_body_is_neither_shown_nor_found(kind):
     chance = random.Random(kind)

@@ -72,6 +72,7 @@ def generate_condition(randomness, depth):
     return search, keys
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("depth", range(4))
 def test_each_spelling_finds_what_was_meant(depth):
     randomness = random.Random(depth)

@@ -41,6 +41,7 @@ def encode_like_browser(text: str) -> str:
     return normalize_like_browser(text).replace("\n", "\r\n")
 
 
+@pytest.mark.long("dead_letters")
 @given(HOSTILE)
 def test_untouched_body_keeps_its_bytes(text: str) -> None:
     before = text.encode()

@@ -61,6 +61,7 @@ def test_every_family_has_a_sample() -> None:
     assert sampled == {family.name for family in FAMILIES} - {"Dramatiq"}, "Dramatiq writes no headers."
 
 
+@pytest.mark.long("dead_letters")
 @given(st.lists(st.tuples(names, values), max_size=12))
 def test_arbitrary_headers_parse_to_a_valid_failure(given_headers: list[tuple[str, Any]]) -> None:
     failure = failure_headers.parse(tuple(given_headers))

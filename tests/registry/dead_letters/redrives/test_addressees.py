@@ -27,7 +27,7 @@ def redrive(source, start_redrive):
     return send
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     ("headers", "ignored_groups", "settling_group"),
     [((), (), "mailer"), (OF_HANDLE, ("mailer",), ""), (OF_RECEIVE, ("mailer", "", "Billing"), "billing")],
@@ -40,7 +40,7 @@ def test_whose_report_counts(source, stream, redrive, headers, ignored_groups, s
     assert returns.resolve(source.integration, [attempt.pk], group=settling_group) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(("headers", "state"), [((), "resolved"), (OF_HANDLE, "returned")])
 def test_a_failure_after_a_report_only_counts_as_a_failure(source, redrive, headers, state):
     attempt = redrive(headers)
@@ -51,7 +51,7 @@ def test_a_failure_after_a_report_only_counts_as_a_failure(source, redrive, head
     assert (counts, list_states(source)) == ([1, 0, 0], [state, "open"])
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_failure_of_another_group_is_a_dead_letter_of_its_own(source, redrive):
     attempt = redrive(OF_RECEIVE)
     [letter] = letters.collect(source, build_returned_message(attempt, ("x-registry-group", "mailer")))
@@ -69,7 +69,7 @@ def test_a_destination_set_for_the_topic_also_takes_letters_that_name_their_queu
     assert choose_destination(hops, "billing", exchange, [for_topic, for_queue]).destination == for_queue
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     ("headers", "columns", "sent_id"),
     [

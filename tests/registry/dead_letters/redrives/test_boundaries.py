@@ -24,7 +24,7 @@ def claim_letters(job):
     return [claim.attempt.letter for claim in claiming.claim(gather(job), resends=False)]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_message_that_arrives_after_the_request_stays_open(source, start_redrive):
     letters.create_letter(source)
     job = start_redrive()
@@ -56,7 +56,7 @@ def test_an_idempotency_key_belongs_to_one_destination(source, start_redrive):
         start_redrive(key="nightly", destination="refunds")
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_cancelling_leaves_another_redrive_its_messages(source, start_redrive, ops_on_call):
     first, _ = (gather(start_redrive(letters.create_letter(source))).job for _ in range(2))
     jobs.cancel(first, reason="Not now", by=ops_on_call)
@@ -71,14 +71,14 @@ def test_a_restore_leaves_a_draft_unstarted(source, ops_on_call, zoe):
     assert job.state == "draft"
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_message_on_its_way_holds_back_only_its_own_key(source, start_redrive):
     first, second, unrelated = (letters.create_letter(source, key=key) for key in (b"same", b"same", b"other"))
     assert claim_letters(start_redrive(first)) == [first]
     assert claim_letters(start_redrive(second, unrelated)) == [unrelated]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_full_window_of_held_messages_does_not_hide_the_next(source, start_redrive, monkeypatch):
     monkeypatch.setattr(claiming, "WINDOW", 1)
     first, second, unrelated = (letters.create_letter(source, key=key) for key in (b"same", b"same", b"other"))
@@ -86,7 +86,7 @@ def test_a_full_window_of_held_messages_does_not_hide_the_next(source, start_red
     assert claim_letters(start_redrive(second, unrelated)) == [unrelated]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_same_key_in_another_source_holds_nothing_back(source, other_source, start_redrive, ops_on_call):
     foreign, own = (letters.create_letter(place, key=b"same") for place in (other_source, source))
     assert claim_letters(redriving.start_redrive(other_source, by=ops_on_call)) == [foreign]
@@ -100,7 +100,7 @@ def test_the_edited_one_of_two_twins_is_queued(source, start_redrive, ops_on_cal
     assert list_states(source) == ["open", "queued"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_twin_is_not_queued_by_a_second_redrive(source, start_redrive):
     for _ in range(2):
         gather(start_redrive(letters.create_letter(source, stream_position="ORDERS:7")))
@@ -114,7 +114,7 @@ def test_messages_without_a_stream_position_are_not_twins(source, start_redrive)
     assert list_states(source) == ["queued"] * 3
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_stream_position_of_another_source_is_no_twin(source, other_source, ops_on_call):
     for place in (other_source, source):
         letters.create_letter(place, stream_position="ORDERS:7")
@@ -122,7 +122,7 @@ def test_a_stream_position_of_another_source_is_no_twin(source, other_source, op
     assert list_states(source) == ["queued"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_sent_message_closes_only_its_own_twins(source, other_source, start_redrive):
     chosen, *_ = (letters.create_letter(source, stream_position=f"ORDERS:{number}") for number in (7, 7, 8))
     letters.create_letter(other_source, stream_position="ORDERS:7")

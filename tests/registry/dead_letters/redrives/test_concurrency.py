@@ -26,7 +26,7 @@ from tests import letters as factories
 from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.long("dead_letters")]
 
 
 @pytest.fixture

@@ -57,6 +57,7 @@ def list_attempt_states(job: RedriveJob) -> list[str]:
     )
 
 
+@pytest.mark.long("dead_letters")
 def test_selection_resumes_after_a_worker_crash(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -95,6 +96,7 @@ def test_crash_before_sending_follows_the_unknown_policy(
         assert job.trouble == "Needs a decision: it is unknown whether 1 message was delivered."
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("policy", Policy.values)
 def test_lost_confirmation_follows_the_unknown_policy(
     source: DeadLetterSource,
@@ -125,6 +127,7 @@ def test_lost_confirmation_follows_the_unknown_policy(
     assert drive(job).state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 def test_late_confirmation_overrides_a_manual_not_arrived_decision(
     source: DeadLetterSource,
     stream: Stream,
@@ -156,6 +159,7 @@ def test_late_confirmation_overrides_a_manual_not_arrived_decision(
     assert stream.read_ids() == [letter.wire_id]
 
 
+@pytest.mark.long("dead_letters")
 def test_unconfirmed_message_is_resent_a_limited_number_of_times(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, cut: ValkeyProxy
 ) -> None:
@@ -188,6 +192,7 @@ def test_crash_after_confirmation_leaves_the_letter_uncertain(
     )
 
 
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("policy", Policy.values)
 def test_confirmation_from_a_worker_with_an_expired_lease_counts(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
@@ -228,6 +233,7 @@ def test_a_worker_that_lost_its_redrive_claims_nothing_more(
     assert list_states(source) == ["published", "queued", "queued"]
 
 
+@pytest.mark.long("dead_letters")
 def test_unsent_letter_is_requeued_when_the_lease_ends(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -255,6 +261,7 @@ def test_missing_topic_reopens_the_letter_and_pauses_the_redrive(
     assert (item.state, item.note) == ("refused", f"There is no stream {stream.name}.")
 
 
+@pytest.mark.long("dead_letters")
 def test_refused_resend_leaves_an_earlier_attempt_uncertain(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, cut: ValkeyProxy
 ) -> None:
@@ -288,6 +295,7 @@ def test_unreachable_broker_uses_no_attempt(
     assert drive(job).state == "finished"
 
 
+@pytest.mark.long("dead_letters")
 def test_restore_pauses_all_redrives(
     source: DeadLetterSource,
     stream: Stream,
@@ -319,6 +327,7 @@ def test_restore_pauses_all_redrives(
     )
 
 
+@pytest.mark.long("dead_letters")
 def test_letters_with_the_same_key_do_not_deadlock_after_restore(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, zoe: Person, ops_on_call: Person
 ) -> None:

@@ -55,7 +55,7 @@ def test_rows_show_the_id_and_the_masked_body(source, start_redrive, ops_on_call
     assert "A-17" not in text(open_retry(sign_in(mallory)))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_dialog_says_what_becomes_of_unmapped_headers(source, stream, ops_on_call):
     letters.create_letter(source, headers=(("error", "No price"), ("original_queue", stream.name)))
     browser = sign_in(ops_on_call)

@@ -162,7 +162,7 @@ def test_a_message_is_only_overtaken_within_its_group(source, api, group, count)
     assert api().json()["plan"]["overtaken"]["letters"] == count
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_number_of_events_is_not_guessed(source, api, monkeypatch):
     monkeypatch.setattr(deliveries, "MAX_COMPARED", 2)
     for group in ("payment-workers", "audit", "mailer"):
@@ -197,7 +197,7 @@ def test_a_program_has_to_accept_that_a_second_failure_is_lost(source, stream, a
     assert (plan["warnings"][0]["code"], len(messages)) == ("lost_failures", 1)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("content", ["", "invalid"])
 def test_both_refuse_in_the_same_words(source, api, ops_on_call, content):
     create_letter(source, content)
@@ -217,7 +217,7 @@ def test_a_program_cannot_include_other_groups(source, api, name):
     assert api(include=[name]).status_code == 422
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_an_edit_that_gives_a_tombstone_a_body_is_sent(source, stream, api, ops_on_call):
     letter = create_letter(source, "tombstones")
     headers = [(header.name, header.value) for header in edits.start(letter, by=ops_on_call).headers]

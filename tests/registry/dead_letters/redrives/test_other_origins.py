@@ -32,7 +32,7 @@ def list_bodies(stream: Stream) -> list[str]:
     return [json.loads(message["body"]) for message in stream.messages()]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -91,7 +91,7 @@ def test_the_origin_is_read_from_an_entry_without_a_body_field(source: DeadLette
     assert letter.origin_conflict == "payments"
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_the_owner_can_accept_another_origin_for_stored_messages(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, paul: Person
 ) -> None:
@@ -148,7 +148,7 @@ def presumed(source: DeadLetterSource, start_redrive: StartRedrive) -> DeadLette
     return source.letters.get(state="presumed_resolved")
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_presumably_resolved_message_is_reopened_and_sent_again(
     presumed: DeadLetter, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -159,7 +159,7 @@ def test_a_presumably_resolved_message_is_reopened_and_sent_again(
     assert [message["x-registry-no"] for message in stream.messages()] == ["1", "2"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, ops_on_call: Person) -> None:
     source = presumed.source
     actions.reopen(source, [presumed.pk], reason="Its consumer was down", by=ops_on_call)
@@ -167,7 +167,7 @@ def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, ops_on_
     assert redriving.list_states(source) == ["resolved"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_message_without_content_is_not_reopened(presumed: DeadLetter, ops_on_call: Person) -> None:
     source = presumed.source
     payloads.delete([presumed.pk])

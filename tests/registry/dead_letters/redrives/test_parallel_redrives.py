@@ -45,6 +45,7 @@ def test_unexpected_error_in_a_redrive_blocks_no_other(
     assert "secret" not in caplog.text
 
 
+@pytest.mark.long("dead_letters")
 def test_broken_broker_client_blocks_no_other_redrive(
     source: DeadLetterSource,
     stream: Stream,
@@ -102,6 +103,7 @@ def test_second_approver_threshold_counts_across_redrives(
     )
 
 
+@pytest.mark.long("dead_letters")
 def test_old_redrives_do_not_count_toward_the_approval_threshold(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -116,6 +118,7 @@ def test_old_redrives_do_not_count_toward_the_approval_threshold(
     assert get_approval_reason(source, dead_letters[3:], by=ops_on_call) == ""
 
 
+@pytest.mark.long("dead_letters")
 def test_simultaneous_redrives_count_together_toward_the_approval_threshold(
     source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -12,7 +12,7 @@ from tests import letters
 from tests.registry.dead_letters.redrives.progressing import run_cycles
 from tests.registry.dead_letters.redrives.redriving import get_future_time, list_states
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("dead_letters")
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from tests import letters as factories
 from tests.database import owner_url
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, drive, list_states
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("dead_letters")
 
 
 @pytest.fixture

@@ -57,7 +57,7 @@ def test_message_that_the_group_only_passed_is_not_done(letter, source, stream, 
     assert list_states(source) == ["uncertain"]
 
 
-@pytest.mark.long("dead_letters")
+@pytest.mark.slow
 @pytest.mark.parametrize(("act", "state"), [("all_done", "presumed_resolved"), ("all_reopened", "open")])
 def test_person_decides_all_unknown_results(letter, source, ops_on_call, mallory, act, state):
     browser, url = sign_in(ops_on_call), reverse("redrive", args=[wait().pk])

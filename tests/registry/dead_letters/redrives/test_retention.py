@@ -93,7 +93,7 @@ def test_retention_of_an_old_letter_starts_when_it_is_set_aside(source: DeadLett
     assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (1, ["expired"])
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_old_letter_can_be_reopened_after_its_redrive(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -103,7 +103,7 @@ def test_old_letter_can_be_reopened_after_its_redrive(
     assert actions.reopen(source, [letter.pk], reason="It was not processed", by=ops_on_call) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_uncertain_letter_is_kept_also_after_its_redrive_has_ended(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:

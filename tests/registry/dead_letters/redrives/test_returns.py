@@ -56,7 +56,7 @@ def test_returned_letter_descends_from_the_redriven_letter(
     ), "twice changes nothing more"
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_returned_letter_is_only_parked_at_the_redrive_limit(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -78,7 +78,7 @@ def test_forged_attempt_numbers_are_ignored(source: DeadLetterSource, sent_attem
     assert list_states(source) == ["published"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_mismatched_redrive_headers_are_rejected_with_a_reason(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -98,7 +98,7 @@ def test_mismatched_redrive_headers_are_rejected_with_a_reason(
     assert list_states(source) == ["published"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letter_may_return_before_its_confirmation_is_stored(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -188,14 +188,14 @@ def test_an_attempts_number_cannot_be_guessed(
     assert returns.resolve(factories.get_integration(source), [*range(1, 200), *near]) == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_consumer_report_resolves_a_letter_once(source: DeadLetterSource, sent_attempt: RedriveAttempt) -> None:
     assert returns.resolve(factories.get_integration(source), [sent_attempt.pk, sent_attempt.pk + 1]) == 1
     assert list_states(source) == ["resolved"]
     assert returns.resolve(factories.get_integration(source), [sent_attempt.pk]) == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_consumer_may_report_before_the_confirmation_is_stored(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -329,7 +329,7 @@ def list_state_history(source: DeadLetterSource) -> list[str]:
     return list(source.letters.get().moves.order_by("version").values_list("became", flat=True))
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("cancelled", [False, True], ids=["queued", "open"])
 def test_letter_marked_not_arrived_is_not_resent_after_returning(
     source: DeadLetterSource,
@@ -347,7 +347,7 @@ def test_letter_marked_not_arrived_is_not_resent_after_returning(
     assert len(stream.read_ids()) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("cancelled", [False, True], ids=["queued", "open"])
 def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
     source: DeadLetterSource, stream: Stream, said_not_to_have_arrived: Callable[..., RedriveJob], cancelled: bool
@@ -362,7 +362,7 @@ def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
     assert len(stream.read_ids()) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_resolved_letter_is_skipped_by_another_redrive(
     source: DeadLetterSource,
     stream: Stream,
@@ -388,7 +388,7 @@ def set_read_through(at: datetime | None) -> None:
     DeadLetterSource.objects.update(read_through_at=at)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_next_wave_waits_until_the_return_window_was_read(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -415,7 +415,7 @@ def test_next_wave_waits_until_the_return_window_was_read(
     assert job.wave == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_waits_while_its_source_is_not_being_read(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -432,7 +432,7 @@ def test_redrive_waits_while_its_source_is_not_being_read(
     assert sending.advance(job.pk) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -446,7 +446,7 @@ def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     assert DeadLetter.objects.get().why == "It was taken, and didn't come back within 10 minutes."
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -457,7 +457,7 @@ def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
     assert DeadLetter.objects.get(state="uncertain").why == results.UNREAD_REASON
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_redrive_pauses_when_its_source_becomes_count_only(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:

@@ -15,7 +15,7 @@ from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import gather
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_queued_message_is_skipped_if_its_origin_gets_another_destination(source, stream, start_redrive, paul):
     job = start_redrive(letters.create_letter(source, headers=[("topic_poisoned", stream.name)]))
     gather(job)
@@ -25,7 +25,7 @@ def test_a_queued_message_is_skipped_if_its_origin_gets_another_destination(sour
     assert (stream.messages(), redriving.list_states(source)) == ([], ["open"])
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_redrive_still_needs_its_approval_after_a_restore(source, start_redrive, ops_on_call, zoe):
     letters.set_second_person_limit(source, 0)
     job = start_redrive(letters.create_letter(source))
@@ -54,7 +54,7 @@ def test_an_edit_that_is_a_new_event_is_sent_with_its_new_id(source, stream, sta
     assert stream.read_ids() == [edit.wire_id] != [letter.wire_id]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_message_waits_for_an_older_one_of_its_key_that_was_collected_later(source, start_redrive):
     newest, middle, oldest = (
         letters.create_letter(source, key=b"same", died_at=timezone.now() - timedelta(hours=age)) for age in (1, 2, 3)
@@ -95,7 +95,7 @@ def test_a_limit_counts_only_open_messages(source, ops_on_call):
     assert list(Selector.read({"limit": 1}).select(source)) == [second]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_queued_messages_count_towards_what_one_person_may_send(source, start_redrive):
     letters.set_second_person_limit(source, 1)
     first, second = (gather(start_redrive(letters.create_letter(source))).job for _ in range(2))

@@ -11,6 +11,7 @@ from tests import letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import list_states
 
+pytestmark = pytest.mark.long("dead_letters")
 GROUPS = ["audit", "billing", "mailer"]
 BODY = b'{"order": 1}'
 
@@ -73,7 +74,6 @@ def test_a_second_failure_belongs_to_the_letter_of_its_group(source, fail, send_
     assert sorted(source.letters.filter(state="returned").values_list("consumer", flat=True)) == failing_groups
 
 
-@pytest.mark.slow
 def test_the_broker_tells_the_result_of_a_group_that_does_not_report(source, stream, fail, send_all):
     for group in GROUPS:
         stream.client.xgroup_create(stream.name, group)
@@ -87,7 +87,6 @@ def test_the_broker_tells_the_result_of_a_group_that_does_not_report(source, str
     assert list(RedriveItem.objects.exclude(read_at=None).values_list("letter__consumer", flat=True)) == ["mailer"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "difference", [{"event_id": "paid-2"}, {"event_source": "till"}, {"body": b"{}"}, {"key": b"order-2"}]
 )
@@ -98,7 +97,6 @@ def test_another_event_is_sent_too(stream, fail, start_redrive, difference):
     assert len(stream.messages()) == 2
 
 
-@pytest.mark.slow
 def test_a_stream_position_identifies_a_message_without_an_id(source, fail, send_all):
     for group in GROUPS:
         fail(group, wire_id=f"reg:{group}", stream_position="ORDERS:7", has_sdk=False)
@@ -106,14 +104,12 @@ def test_a_stream_position_identifies_a_message_without_an_id(source, fail, send
     assert list_states(source) == ["published"] * 3
 
 
-@pytest.mark.slow
 def test_a_letter_that_was_not_chosen_stays_open(source, fail, start_redrive):
     chosen, _ = fail("mailer"), fail("billing")
     sending.advance(start_redrive(chosen).pk)
     assert list_states(source) == ["published", "open"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("failures", ["mailer:2 billing:1 billing:2", "billing:1 billing:2 mailer:1 mailer:2"])
 def test_each_group_gets_the_events_of_a_key_in_its_order(stream, fail, start_redrive, failures):
     for failure in failures.split():
@@ -137,7 +133,6 @@ def uncertain_redrive(source, fail, start_redrive, monkeypatch):
     return job
 
 
-@pytest.mark.slow
 def test_finding_an_uncertain_message_confirms_all_its_letters(source, uncertain_redrive):
     read_back.search_destination(uncertain_redrive)
     assert list_states(source) == ["published"] * 3

@@ -68,7 +68,7 @@ def test_letter_is_resent_with_its_body_and_tracking_headers(
     assert [move.became for move in letter.moves.all()] == ["open", "queued", "publishing", "published"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letter_without_its_original_body_is_sent_only_if_edited(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -144,7 +144,7 @@ def test_critical_redrive_waits_for_a_second_approver(
     assert list(kinds) == ["redrive.requested", "redrive.approved", "redrive.finished"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -189,7 +189,7 @@ def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     assert stream.read_ids() == [early.wire_id, other.wire_id, early.wire_id, late.wire_id]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, start_redrive: StartRedrive) -> None:
     """The search text was valid when the redrive was created, but is too short for the current rules."""
     letter = factories.create_letter(source)
@@ -221,7 +221,7 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
         sending.advance(job.pk)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_undelivered_letter_of_an_ended_redrive_is_reopened(
     source: DeadLetterSource,
     stream: Stream,
@@ -312,7 +312,7 @@ def test_do_not_retry_letters_are_skipped_unless_overridden(
     assert stream.read_ids() == [good.wire_id, bad.wire_id]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_newest_edit_is_sent_after_second_approval(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -329,7 +329,7 @@ def test_newest_edit_is_sent_after_second_approval(
     assert (message["tenant"], message["message-id"]) == ("red", letter.wire_id)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_letter_with_a_deleted_payload_is_skipped(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -340,7 +340,7 @@ def test_letter_with_a_deleted_payload_is_skipped(
     assert (stream.read_ids(), list_states(source)) == ([intact.wire_id], ["open", "presumed_resolved"])
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     for _ in range(5):
         factories.create_letter(source)
@@ -411,7 +411,7 @@ def test_only_the_requester_starts_a_drafted_redrive(
         jobs.start(job, by=ops_on_call)
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_single_drive_call_advances_every_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:

@@ -33,7 +33,7 @@ def list_remarks(job):
     return [remark.text for remark in queue_states.load(job.source).remarks]
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_only_the_brokers_own_word_says_that_a_message_was_not_taken(job, stream, monkeypatch):
     consumption.record_reading(job)
     assert list_remarks(job) == ["1 sent, not taken by a consumer"]

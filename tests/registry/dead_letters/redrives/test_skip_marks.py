@@ -55,7 +55,7 @@ def test_each_redrive_names_the_other_groups_of_the_live_record(create_letter, r
     assert read_mark(create_letter(**{MARK: earlier_mark})) == {"topic": stream.name, "groups": ["mailer"]}
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_a_group_of_another_live_record_may_skip_too(create_letter, read_mark, stream, approved):
     IndexedTopic.objects.create(
         revision=approved.releases.first().revision, name=stream.name, consumer_groups=["audit"]
@@ -71,7 +71,7 @@ def test_the_dialog_says_when_no_group_skips(create_letter, source, stream, ops_
     assert ("so no group skips it" in text(open_dialog(ops_on_call, source))) == (group != "billing")
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize(
     "headers", [{"x-registry-group": "renamed"}, {"x-registry-group": ""}, {"x-registry-topic": ""}], ids=str
 )
@@ -90,14 +90,14 @@ def refuse(_):
     raise BrokerError("This user may not describe the topic.")
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("is_compacted", [lambda _: True, refuse])
 def test_no_mark_on_a_topic_that_may_be_compacted(create_letter, read_mark, monkeypatch, is_compacted):
     monkeypatch.setattr(redis_streams.RedisStreams, "is_compacted", is_compacted)
     assert read_mark(create_letter()) is None
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("is_new_event", [False, True])
 def test_a_new_event_is_for_all_groups_and_loses_its_position(
     create_letter, read_mark, stream, ops_on_call, is_new_event

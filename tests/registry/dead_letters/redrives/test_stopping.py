@@ -34,7 +34,7 @@ def job(source: DeadLetterSource, start_redrive: StartRedrive) -> RedriveJob:
     return job
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 @pytest.mark.parametrize("nth", [0, 1, 10_000, 15_000], ids=lambda nth: f"failed {nth} from the last")
 def test_stop_check_reads_only_its_window(job: RedriveJob, nth: int) -> None:
     execute_without_triggers(
@@ -44,13 +44,13 @@ def test_stop_check_reads_only_its_window(job: RedriveJob, nth: int) -> None:
     assert count_rows_read(job) <= 1 + job.stop_window
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_stop_check_reads_no_rows_without_failures(job: RedriveJob) -> None:
     assert waves.find_stop_reason(job) == ""
     assert count_rows_read(job) == 0
 
 
-@pytest.mark.slow
+@pytest.mark.long("dead_letters")
 def test_unsendable_letters_do_not_count_toward_stopping(job: RedriveJob) -> None:
     change = f"UPDATE registry_redriveitem SET {{}} WHERE job_id = {job.pk} AND position"
     execute_without_triggers(change.format("state = 'refused', is_unfit = true") + " > 24900")

@@ -84,7 +84,7 @@ def test_unknown_group_and_unreachable_broker_are_named(job: RedriveJob, stream:
     assert "The broker doesn't say whether it was taken. Redis is not responding" in read_note(job)
 
 
-@pytest.mark.long("dead_letters")
+@pytest.mark.slow
 def test_user_can_stop_waiting_for_one_wave(
     job: RedriveJob, stream: Stream, ops_on_call: Person, mallory: Person
 ) -> None:
@@ -155,12 +155,14 @@ def test_uncertain_messages_are_found_and_the_rest_is_decided_together(
     assert Event.objects.get(kind="letter.settled").details["count"] == 3
 
 
+@pytest.mark.long("dead_letters")
 def test_search_that_runs_out_of_time_says_so(interrupted: RedriveJob, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(read_back, "MAX_SEARCH_S", -1)
     run_cycles(interrupted)
     assert RedriveItem.objects.latest("position").note.endswith("after 1 messages. It may be among the others.")
 
 
+@pytest.mark.long("dead_letters")
 def test_copy_from_an_attempt_that_a_restore_lost_is_reported(interrupted: RedriveJob, stream: Stream) -> None:
     item = RedriveItem.objects.latest("position")
     stream.client.xadd(stream.name, {"body": "{}", "x-registry-attempt": "7", "x-registry-root": item.letter_id})

@@ -107,7 +107,7 @@ def test_graphql_change_reaches_the_operations_that_lead_to_its_type():
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_graphql_schema_that_is_too_long_for_a_record_is_imported_and_compared_in_full():
     old = f'type Query {{ a(id: ID!): A }} "{"Long. " * 200_000}" type A {{ id: ID }}'
     imported = importers.read(old, "a.graphql")

@@ -72,7 +72,7 @@ def list_effects(old, new, filename):
         return ["refused"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("name", ["openapi", "swagger", "asyncapi-2", "asyncapi-3", "schema", "avro"])
 def test_random_change_to_a_tree_is_listed_or_without_effect(name):
     original = yaml.safe_load((SAMPLES / f"{name}.yaml").read_text())
@@ -93,7 +93,7 @@ def change_text(text, chance, marks):
     return text[: match.start()] + match.expand(replacement) + text[match.end() :], line
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize(
     ("filename", "marks"),
     [

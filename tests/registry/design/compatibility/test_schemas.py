@@ -128,7 +128,7 @@ def test_schema_beyond_the_limits_is_not_compared(monkeypatch):
     assert find_worst(compare_schemas({"items": TEXT}, {"items": NUMBER}, (REQUEST,), "body", "")) == "not_compared"
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.large_input
 def test_change_at_the_end_of_a_long_circular_chain_is_found():
     links = {
@@ -150,6 +150,7 @@ ANYTHING = st.recursive(
 )
 
 
+@pytest.mark.long("review")
 @given(ANYTHING, ANYTHING)
 def test_malformed_schemas_get_a_verdict(old, new):
     assert all(effect.what for effect in compare(old, new, BACKWARD))

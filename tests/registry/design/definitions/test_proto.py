@@ -27,7 +27,7 @@ def list_problems(text: str) -> list[str]:
     return [*map(str, proto.check(file)), *absent]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_parser_agrees_with_protoc_on_the_corpus(tmp_path: Path) -> None:
     judged = [(text, protoc.list_errors(text, tmp_path), list_problems(text)) for text in protoc.read_corpus()]
     assert [verdict for verdict in judged if bool(verdict[1]) != bool(verdict[2])] == []

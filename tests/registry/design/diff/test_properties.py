@@ -103,6 +103,7 @@ def test_every_change_path_resolves_to_its_value(old: DesignRecord, new: DesignR
             assert change.kind in ("moved", "renamed") or documents.dump(value) == documents.dump(change.after or value)
 
 
+@pytest.mark.long("review")
 @given(st.randoms(use_true_random=False), st.sampled_from(("retry", "operations", "topics", "nothing")))
 def test_reordering_items_adds_only_moves(rng: random.Random, what: str) -> None:
     after = documents.dump(documents.parse(SAMPLE))

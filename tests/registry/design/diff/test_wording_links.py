@@ -32,6 +32,7 @@ def list_rendered_targets(note: str) -> list[str]:
     return re.findall(r'<(?:a href|img src)="([^"]*)"', render_note(note, ATTACHMENTS, heading_level=2))
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize("link", LINKS)
 def test_notes_that_link_to_different_places_differ_in_more_than_wording(link: str) -> None:
     notes = [text.format(link.replace("%", target)) + DEFINITIONS for text in SURROUNDINGS for target in "ab"]

@@ -138,6 +138,7 @@ def format_number(value: Fraction, sign: str, group: str) -> str:
     return f"{int(integer):,}".replace(",", group) + (sign + decimals if decimals else "")
 
 
+@pytest.mark.long("authoring")
 @given(
     total=st.integers(1, 86_400_000),
     unit=st.sampled_from(list(UNITS)),

@@ -51,7 +51,7 @@ def test_a_group_is_recognized(source):
     assert list(iter_groups(source)) == [1]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_no_module_groups_protocols():
     groups = {}
     for path, source in list_sources("*.py").items():

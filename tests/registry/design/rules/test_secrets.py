@@ -75,7 +75,7 @@ def test_a_password_in_an_address_is_told_from_a_placeholder(text, is_secret):
     assert bool(list_secret_paths(revisions.parse({"overview": {"purpose": text}}))) == is_secret
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_secret_that_was_signed_has_to_be_changed(draft, ann, sign, monkeypatch):
     def save_purpose(revision, purpose):
         overview = documents.dump(revision.record.overview) | {"purpose": purpose}

@@ -205,6 +205,7 @@ def test_kong_file_omits_limits_that_kong_refuses() -> None:
     )
 
 
+@pytest.mark.long("releases")
 @given(st.data())
 def test_dotnet_accepts_the_file_of_every_approvable_policy(data: st.DataObject) -> None:
     """Applies the rules of .NET's own validators to files for any policy."""

@@ -142,7 +142,7 @@ def test_urllib3_retries_an_answer_with_retry_after_as_the_design_says(statuses:
     assert len(provider.asked_at) == attempts
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_urllib3_waits_as_long_as_the_provider_asks_for() -> None:
     with flaky.serve_http(failures=1, headers={"Retry-After": "1"}) as provider:
         assert send_request(provider, retry_changes(QUICK)) == 200

@@ -39,7 +39,7 @@ def parse_valid_openapi(text):
     return description
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_openapi_has_every_operation():
     for slug, text in export_demo("openapi").items():
         operation_ids = [
@@ -109,7 +109,7 @@ def test_several_contracts_keep_their_own_security():
     assert [path_item["get"]["security"] for path_item in paths.values()] == [[{"a": []}], []]
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_archive_has_a_file_per_contract_and_reports_failed_exports(db):
     record = {
         "contracts": [build_rest_contract("a"), build_rest_contract("b")],

@@ -21,7 +21,7 @@ def list_words(name: str, record: DesignRecord) -> set[str]:
     return set(re.findall(r"[a-z]\w+", text.lower()))
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("name", ["diagram", "markdown"])
 def test_emptying_a_field_adds_no_word(name: str) -> None:
     known_words = list_words(name, FULL) | WORDS_FOR_BLANKS

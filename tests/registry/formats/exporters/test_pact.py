@@ -99,7 +99,7 @@ def write_pacts(folder: Path) -> dict[tuple[str, str], Path]:
     return files
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize(
     ("served", "is_faithful"),
     [({}, True), ({"amount": "3"}, False), ({"paymentId": None}, False)],
@@ -122,7 +122,7 @@ def test_a_provider_is_verified_by_pact_itself(served: tuple[str, Provider], is_
     assert sorted(provider.requests) == expected
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.parametrize("served", [{}], indirect=True)
 def test_the_example_of_the_manual_verifies_a_provider(served, tmp_path, monkeypatch):
     url, provider = served
@@ -137,7 +137,7 @@ def test_the_example_of_the_manual_verifies_a_provider(served, tmp_path, monkeyp
 
 
 # Pact leaves the socket of its own server open.
-@pytest.mark.slow
+@pytest.mark.long("document")
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning", "ignore:unclosed:ResourceWarning")
 @pytest.mark.parametrize("order_id", ["o-999", 7], ids=["faithful", "another type"])
 def test_a_publisher_of_events_is_verified_too(order_id: Any, tmp_path: Path) -> None:

@@ -34,6 +34,7 @@ def assert_legible(pdf, words):
     assert words - printed_words == set()
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("column_count", [3, 8, 12, 17, 40])
 def test_no_word_of_a_table_is_broken_overprinted_or_outside_the_page(column_count):
     record, words = build_wide_note(column_count)
@@ -51,6 +52,7 @@ def test_word_turns_the_page_for_a_wide_table_and_uses_its_width():
     assert sum(column.width.mm for column in document.tables[1].columns) == pytest.approx(265, abs=1)
 
 
+@pytest.mark.long("document")
 @pytest.mark.parametrize("box_count", [3, 7, 14])
 def test_a_flat_diagram_shares_its_page(box_count):
     diagram = " --> ".join(f"Station{number}" for number in range(box_count))

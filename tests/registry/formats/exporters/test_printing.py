@@ -26,6 +26,7 @@ pytestmark = pytest.mark.django_db
 MARKUP = '#read("x") *a* $b$ <w:p> @c Заказ'
 
 
+@pytest.mark.long("document")
 @pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_the_document_is_complete(name):
@@ -63,6 +64,7 @@ def test_an_empty_chapter_keeps_its_number_and_has_no_blocks(name):
     assert [title for title in ("Parties", "Topics") if title in text] == []
 
 
+@pytest.mark.long("document")
 @pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_notes_are_printed_with_their_tables_pictures_and_diagrams(name):
@@ -90,7 +92,7 @@ def test_markup_stays_text_and_invisible_characters_are_shown(name):
     assert "U+202E" in text
 
 
-@pytest.mark.slow
+@pytest.mark.long("document")
 def test_the_files_do_not_depend_on_the_clock():
     assert b"(D:20260102" in export("pdf", {}) == export("pdf", {})
     with zipfile.ZipFile(io.BytesIO(export("docx", {}))) as parts:
@@ -98,6 +100,7 @@ def test_the_files_do_not_depend_on_the_clock():
         assert parts.read("docProps/core.xml").count(b"2026-01-02") == 2
 
 
+@pytest.mark.long("document")
 @pytest.mark.programs
 def test_a_character_without_a_font_is_printed_by_its_number():
     text = extract_text("pdf", export("pdf", {"overview": {"project": "Zoë \U00018cd5"}}))
@@ -105,6 +108,7 @@ def test_a_character_without_a_font_is_printed_by_its_number():
     assert "the server has no font for" in text
 
 
+@pytest.mark.long("document")
 @pytest.mark.programs
 def test_a_diagram_with_a_label_without_a_font_is_printed_as_text_and_others_are_drawn():
     diagrams = [f"```mermaid\nsequenceDiagram\n G->>Y: {label}\n```" for label in ("find \U00018cd5", "Zoë")]

@@ -69,7 +69,7 @@ def import_description(description, *only):
     return read(json.dumps(description), options=ImportOptions(only=only))
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("generate", [generate_calls, generate_messages])
 def test_generated_descriptions_lose_nothing_silently(generate):
     for seed in range(150):

@@ -23,6 +23,7 @@ def import_api(api, only=()):
     return importers.read(describe(api), options=ImportOptions(only=only)).document
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("other_call", ["post /cashouts", "patch /transfers/{id}", "post /transfers/all", "get /fees"])
 def test_a_key_counts_only_for_the_operation_that_declares_it(other_call):
     for first, second in product(("", KEY, KEY.lower(), OTHER_KEY, "X-Tenant"), repeat=2):
@@ -47,6 +48,7 @@ def test_webhooks_have_no_path_for_a_policy_so_one_key_does_not_count():
     assert documents.parse(document).contracts[-1].idempotency_header is None
 
 
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("is_renamed", [False, True])
 def test_updates_follow_the_keys_of_the_description(is_renamed):
     apis = [PAYOUTS, {"post /transfers": KEY}, {"post /cashouts": ""}, {"post /refunds": ""} | PAYOUTS]

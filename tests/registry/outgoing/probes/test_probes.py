@@ -265,6 +265,7 @@ def test_s3_check_verifies_bucket_and_files(check: Check, tmp_path: Path, monkey
         assert "CHECK_NETWORKS" in check("file", "s3://prices/out", secret="a:b", networks=())
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.brokers
 def test_the_marker_of_a_folder_in_s3_is_no_file(tmp_path, monkeypatch):
     import boto3

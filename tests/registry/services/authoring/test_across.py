@@ -76,6 +76,7 @@ def test_version_in_force_is_compared_instead_of_a_later_draft(
     assert list_cross_findings(approved) == []
 
 
+@pytest.mark.long("authoring")
 def test_a_milder_approval_does_not_hide_the_figures_of_production(approved, catalog, ann, sign):
     staging = catalog.environments["staging"]
     Environment.objects.filter(slug="production").update(release_policy="promote", promoted_from=staging)

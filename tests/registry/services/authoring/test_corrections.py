@@ -55,6 +55,7 @@ def test_only_writers_correct(draft, mallory):
             correct()
 
 
+@pytest.mark.long("authoring")
 def test_a_discarded_draft_leaves_nothing_but_its_events(approved, ann):
     start_edit(approved, ann)
     assert sign_in(ann).delete(f"{API}/revisions/draft").status_code == 204
@@ -66,7 +67,7 @@ def test_a_discarded_draft_leaves_nothing_but_its_events(approved, ann):
     verify_everything()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_draft_that_someone_saved_meanwhile_is_not_discarded(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
     browser = sign_in(ann)
@@ -115,7 +116,7 @@ def test_the_next_draft_inherits_no_description_from_a_discarded_one(approved, a
     assert descriptions.load_hashes(revisions.start_draft(approved, by=ann)) == {}
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_a_proposal_is_deleted_with_its_reviews_and_its_slug_is_free_again(review, ann, cora, sign):
     sign(review, "author")
     threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
@@ -136,7 +137,7 @@ def test_what_was_approved_is_never_deleted(approved, ann):
     assert "Retire it instead." in sign_in(ann).delete(API).content.decode()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_console_renames_and_deletes(draft, ann):
     browser = sign_in(ann)
     assert "Payments" in text(edit(browser, f"/integrations/{SLUG}/rename/", {"name": "Payments"}, follow=True))

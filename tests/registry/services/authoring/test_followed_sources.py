@@ -74,12 +74,14 @@ def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, f
         Description.objects.filter(revision=approved).delete()
 
 
+@pytest.mark.long("importing")
 def test_a_change_that_the_record_does_not_show_still_changes_the_etag(source, file_host):
     before = get_newest_revision()
     publish_and_read(file_host, edit_payments("required: false", "allowReserved: true"))
     assert (get_newest_revision().document, get_newest_revision().etag == before.etag) == (before.document, False)
 
 
+@pytest.mark.long("importing")
 def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host):
     before = get_newest_revision().etag, Event.objects.count()
     for path, response, message in (

@@ -28,6 +28,7 @@ def upgrade():
     return list(Notice.objects.filter(kind="integration.keyless_writes"))
 
 
+@pytest.mark.long("authoring")
 def test_owners_are_told_once_of_a_served_version_although_the_draft_is_corrected(draft, ann, cora, sign):
     draft = add_cashouts(draft, ann)
     reasons = {finding.key: "As imported." for finding in revisions.list_findings(draft)}

@@ -49,7 +49,7 @@ def create_many(documents, by):
     many_integrations.create(new_drafts, by=by, source=SOURCE)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_many_integrations_get_the_rows_that_each_would_get_alone(catalog, ann):
     System.objects.create(slug="stock", name="Stock Room")
     with transaction.atomic():

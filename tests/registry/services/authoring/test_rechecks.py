@@ -5,6 +5,7 @@ catalog and after a day.
 from datetime import timedelta
 from typing import Any
 
+import pytest
 from django.utils import timezone
 
 from registry.design.record.findings import Severity
@@ -68,6 +69,7 @@ def test_stale_integration_is_rechecked(approved: Integration, ann: Person) -> N
     assert set(IndexedFinding.objects.values_list("revision", flat=True)) <= {after.current_id, after.in_force_id}
 
 
+@pytest.mark.long("authoring")
 def test_recheck_is_limited_per_run(draft: Revision, ann: Person) -> None:
     for number in range(3):
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", by=ann)

@@ -39,7 +39,7 @@ def second(approved: Integration, ann: Person, sign: Signs) -> Integration:
     return Integration.objects.select_related("current", "in_force").get(pk=approved.pk)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_restoring_starts_a_draft_with_the_old_content(second: Integration, ann: Person) -> None:
     old = get_version(second, "1.0")
     draft = revisions.restore(second, old, by=ann)

@@ -47,6 +47,7 @@ def test_survey_stores_findings_with_both_sides(feeds: list[Integration]) -> Non
     assert finding.message == "orders.events has 12 partitions here, 6 in feed-6."
 
 
+@pytest.mark.long("authoring")
 def test_an_integration_is_checked_again_when_another_one_changes_its_findings(
     feeds: list[Integration], django_capture_on_commit_callbacks: Any
 ) -> None:
@@ -57,6 +58,7 @@ def test_an_integration_is_checked_again_when_another_one_changes_its_findings(
     assert Integration.objects.get(slug="feed-12").warnings == warnings_before + 1
 
 
+@pytest.mark.long("authoring")
 def test_survey_repeats_only_after_a_change_or_an_interval(feeds: list[Integration], ann: Person) -> None:
     first = surveys.run()
     assert surveys.run() is None
@@ -92,6 +94,7 @@ def test_surveys_do_not_run_concurrently(feeds: list[Integration]) -> None:
         other.close()
 
 
+@pytest.mark.long("authoring")
 def test_only_the_worst_findings_are_stored(
     feeds: list[Integration], ann: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -176,6 +176,7 @@ def test_shared_schema_is_listed_once_although_the_record_has_copies(judge_sync)
     ]
 
 
+@pytest.mark.long("review")
 def test_schema_that_is_too_long_for_the_record_is_compared(judge_sync):
     large = edit(API, (*SCHEMAS, "Money", "description"), "An amount. " * 20_000)
     assert judge_sync(large, edit(large, (*SCHEMAS, "Money", "required"), [])).breaking == [
@@ -183,6 +184,7 @@ def test_schema_that_is_too_long_for_the_record_is_compared(judge_sync):
     ]
 
 
+@pytest.mark.long("review")
 def test_description_overrules_the_record_but_not_a_later_edit(judge_sync, ann):
     created = {"type": "string", "readOnly": True}
     money = {"type": "object", "required": ["cents", "id"], "properties": MONEY["properties"] | {"id": created}}
@@ -193,6 +195,7 @@ def test_description_overrules_the_record_but_not_a_later_edit(judge_sync, ann):
     assert "Method is now PUT instead of POST" in sentence
 
 
+@pytest.mark.long("review")
 def test_compatibility_mode_of_an_event_decides_on_an_imported_avro_schema(judge_sync, ann):
     old = {"type": "record", "name": "Paid", "fields": []}
     verdict = judge_sync(old, old | {"fields": [{"name": "note", "type": "string"}]}, filename="a.avsc", contract="")
@@ -204,6 +207,7 @@ def test_compatibility_mode_of_an_event_decides_on_an_imported_avro_schema(judge
     assert readiness.assess(revisions.save(draft, edited, by=ann, if_match=draft.etag)).verdict.name == "harmless"
 
 
+@pytest.mark.long("review")
 def test_change_to_an_imported_proto_package_is_compared(judge_sync):
     main = 'syntax = "proto3"; package pay; import "money.proto"; service Pay { rpc Get(m.Money) returns (m.Money); }'
     old, new = (
@@ -304,7 +308,7 @@ def test_open_enums_only_allow_further_values(old, new, verdict):
     assert judge_bodies([old], [new]).open_enums().name == verdict
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_administrator_marks_an_extension_as_documentation_from_the_verdict(judge_sync, ann, ada, client):
     changed = edit(edit(API, (*POST, "x-owner"), "Checkout"), (*POST, "x-quota"), 5)
     assert len(judge_sync(API, changed).not_compared) == 2
@@ -420,6 +424,7 @@ def test_reviewers_see_the_verdict_of_sync(
     assert states.approve(review, sign).revisions.latest("number").version == version
 
 
+@pytest.mark.long("review")
 def test_description_that_an_earlier_release_saved_is_compared(judge_sync):
     expected = judge_sync(REFUNDS, API).breaking
     draft = Revision.objects.latest("number")
@@ -430,6 +435,7 @@ def test_description_that_an_earlier_release_saved_is_compared(judge_sync):
     assert readiness.assess(draft).verdict.breaking == expected != []
 
 
+@pytest.mark.long("review")
 def test_changed_description_does_not_match_a_rule_for_other_sections(judge_sync, ann, ada):
     judge_sync(API, edit(API, (*POST, "parameters"), [*PARAMETERS, TENANT]))
     approvals.save_rule(name="Alerts", weight=1, within=["monitoring"], minimums={"author": 1, "approver": 1}, by=ada)
@@ -478,7 +484,7 @@ def test_external_users_do_not_learn_the_names_of_other_consumers(judge_sync, an
     assert "returns" not in page.text.replace(render_descriptions(), "").lower()
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("dispute", "is_carried"), [("", True), ("No one has called it since May.", False)])
 def test_signature_is_not_carried_over_to_a_new_dispute(judge_sync, ann, cora, sign, dispute, is_carried):
     judge_sync(REFUNDS, API)
@@ -490,6 +496,7 @@ def test_signature_is_not_carried_over_to_a_new_dispute(judge_sync, ann, cora, s
     assert bool(offer.carries) == is_carried
 
 
+@pytest.mark.long("review")
 def test_a_break_in_a_description_and_its_copy_in_the_record_are_one_change(judge_sync, ann, zoe, client):
     def describe(*parameters):
         operation = {"parameters": parameters, "responses": {"204": {"description": ""}}}

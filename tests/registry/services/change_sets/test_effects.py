@@ -35,6 +35,7 @@ def test_a_preview_says_what_else_an_outdated_environment_gets(staged, ann):
     assert any(change.endswith(f"→ {steps.NEW_URL}") for change in changes)
 
 
+@pytest.mark.long("review")
 def test_a_preview_promises_no_release_where_versions_are_promoted(staged, ann):
     assert preview_effects(ann) == []
 
@@ -53,6 +54,7 @@ def test_a_preview_names_the_schedule_that_it_cancels(staged, production, ann, z
     assert "in Production will not run. It ends with the reason: “This version is newer.”" in preview_effects(ann)[-1]
 
 
+@pytest.mark.long("review")
 def test_a_signer_is_told_of_unresolved_comments(preview, ann, cora, zoe):
     submit(preview, ann)
     revision = Review.objects.open().get().revision
@@ -85,6 +87,7 @@ def test_no_promotion_is_offered_once_staging_is_rolled_back(staged, production,
     assert moving.list_moves(staged, Action.PROMOTE, production) == []
 
 
+@pytest.mark.long("review")
 @pytest.mark.parametrize(("action", "slug"), [(Action.PROMOTE, "production"), (Action.ROLL_BACK, "staging")])
 def test_a_move_does_not_replace_an_unseen_release(staged, approved, ops_on_call, zoe, action, slug):
     environment = Environment.objects.get(slug=slug)

@@ -32,6 +32,7 @@ def test_a_record_that_was_retired_since_the_preview_is_left_out(preview, approv
     assert read_obstacle(preview) == "It is retired."
 
 
+@pytest.mark.long("review")
 def test_a_draft_with_new_files_is_left_out(approved, ann):
     attachments.attach(steps.edit(SLUG, reword, ann), {"notes.txt": b"Notes"}, by=ann)
     assert "Submit it on its own" in read_obstacle(steps.start(ann, draft=SLUG))
@@ -65,6 +66,7 @@ def overtake(approved, ann, sign):
     return run
 
 
+@pytest.mark.long("review")
 def test_a_record_that_has_changed_its_provider_is_left_out(overtake, catalog, ada, ann):
     entries.save_system(slug="bank", name="Bank", team=catalog.teams["payments"], by=ada)
 
@@ -77,6 +79,7 @@ def test_a_record_that_has_changed_its_provider_is_left_out(overtake, catalog, a
     assert overtake(start, use_bank) == "It has no such contract."
 
 
+@pytest.mark.long("review")
 def test_a_record_that_has_dropped_the_operation_is_left_out(overtake, ann):
     def start():
         route = "POST /payments"
@@ -88,11 +91,13 @@ def test_a_record_that_has_dropped_the_operation_is_left_out(overtake, ann):
     assert overtake(start, move_operation) == "Its approved version no longer uses this."
 
 
+@pytest.mark.long("review")
 def test_a_record_that_has_got_its_url_is_left_out(overtake, ann, ada):
     entries.save_environment(slug="asia", name="Asia", position=9, by=ada)
     assert overtake(lambda: steps.start(ann, environment="asia"), add_region) == "It needs no further URL."
 
 
+@pytest.mark.long("review")
 def test_a_record_whose_finding_was_fixed_is_left_out(overtake, ann, ada):
     def retry_once(document):
         get_contract(document)["policy"]["retry"]["max_retries"] = 1

@@ -11,6 +11,7 @@ from tests.registry.services.change_sets.samples import production as production
 from tests.registry.services.change_sets.samples import staged as staged
 
 
+@pytest.mark.long("review")
 def test_a_rollback_returns_to_the_version_before_the_set(staged, catalog):
     [move] = moving.list_moves(staged, Action.ROLL_BACK, catalog.environments["staging"])
     assert move.source.revision.version == "1.1"

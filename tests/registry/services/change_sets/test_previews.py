@@ -70,7 +70,7 @@ def test_a_value_that_belongs_to_no_api_fills_only_its_own_cell(approved, ann, a
     assert [edit["value"] == ASKED for edit in change_set.entries.get().edits] == [False, True]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_only_previews_older_than_thirty_days_are_deleted(preview, ann):
     old, recent = steps.start(ann), steps.start(ann)
     submit(preview, ann)

@@ -49,7 +49,7 @@ def test_a_statement_that_changed_since_the_page_is_not_signed(draft, ann, zoe, 
     assert not SignOff.objects.exists()
 
 
-@pytest.mark.long("review")
+@pytest.mark.slow
 def test_whoever_proposed_a_set_cannot_approve_it(approved, catalog, ann, zoe, sign):
     Membership.objects.create(team=catalog.teams["payments"], person=zoe)
     change_set = proposing.change_fact("payment-service", **FACT, by=zoe)
@@ -95,7 +95,7 @@ def test_a_second_press_gets_the_result_of_the_first(draft, ann, zoe, monkeypatc
     assert progress and (progress.success_count, progress.refusals) == (1, [])
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_refused_signature_can_be_tried_again(draft, ann, zoe):
     change_set = submit_as_set(draft, ann)
     [waiting] = signing.list_waiting(change_set, reading.list_entries(change_set), zoe)

@@ -94,7 +94,7 @@ def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("seed", range(6))
 def test_totals_are_exact_with_restarts_shared_names_delays_and_repeats(report: Any, seed: int) -> None:
     random = Random(seed)

@@ -44,6 +44,7 @@ def test_a_release_does_not_serve_the_override_of_another_integration(fleet, nei
     assert "override" not in fleet.read_served_settings()
 
 
+@pytest.mark.long("releases")
 def test_a_release_does_not_serve_the_override_of_another_environment(fleet, catalog, oncall):
     override(fleet.integration, catalog.environments["staging"], oncall)
     releases.publish(fleet.new, fleet.environment, by=fleet.by)
@@ -64,12 +65,14 @@ def test_ending_an_override_leaves_that_of_another_environment(fleet, catalog, o
     assert list(Override.objects.running()) == [in_production]
 
 
+@pytest.mark.long("releases")
 def test_an_alert_of_another_integration_does_not_stop_a_rollout(fleet, neighbour, oncall):
     rollout = fleet.start()
     safeguarded.report(oncall, minutes=0, integration=neighbour.slug)
     assert watch_rollout(rollout) == "running"
 
 
+@pytest.mark.long("releases")
 def test_an_outage_of_another_integration_does_not_excuse_a_rollout(fleet, neighbour, oncall):
     safeguarded.report(oncall, minutes=-10, integration=neighbour.slug)
     rollout = fleet.start()
@@ -101,6 +104,7 @@ def test_an_approval_leaves_the_schedule_of_another_integration(fleet, neighbour
     assert list(ScheduledRelease.objects.waiting()) == [scheduled]
 
 
+@pytest.mark.long("releases")
 def test_a_lower_version_of_another_integration_is_no_roll_back(fleet, neighbour):
     releases.publish(fleet.new, fleet.environment, by=fleet.by)
     release = releases.publish(neighbour.in_force, fleet.environment, by=fleet.by)

@@ -148,7 +148,7 @@ def test_another_person_reviews_an_ended_override(override: Override, oncall: Pe
         overrides.review(override, by=zoe)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_override_carries_over_to_a_newly_approved_revision(
     approved: Integration, production: Environment, override: Override, ann: Person, sign: Any
 ) -> None:
@@ -163,7 +163,7 @@ def test_override_carries_over_to_a_newly_approved_revision(
     assert body["revision"] == "1.1"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_override_ends_if_incompatible_with_the_new_revision(
     approved: Integration, production: Environment, oncall: Person, ann: Person, sign: Any
 ) -> None:
@@ -183,7 +183,7 @@ def test_override_ends_if_incompatible_with_the_new_revision(
     assert Event.objects.filter(kind="override.ended", actor=None).count() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_override_survives_a_rollback(
     approved: Integration, production: Environment, override: Override, ann: Person, zoe: Person, sign: Any
 ) -> None:

@@ -114,7 +114,7 @@ def test_a_draft_is_not_released(fleet, ann, release):
         release(fleet)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("release", [publish, roll_out, schedule])
 def test_a_version_cannot_skip_the_previous_environment(fleet, sandbox, ada, release):
     promote_from(sandbox, fleet, ada)
@@ -134,7 +134,7 @@ def test_an_empty_environment_has_no_rollout(fleet, sandbox):
         roll_out(fleet)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_an_empty_environment_has_nothing_to_override(fleet, sandbox, oncall):
     with refused(Conflict, "no release in Sandbox"):
         overrides.begin(fleet.integration, sandbox, patch=PATCH, reason="Slow", by=oncall)

@@ -107,7 +107,7 @@ def list_served() -> set[tuple[str, str, bool]]:
     return {(row["environment"], row["version"], row["is_rolled_back"]) for row in rows}
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_rollback_is_shown_and_notifies_the_teams(
     approved: Integration, ann: Person, zoe: Person, sign: sample_data.Signs
 ) -> None:

@@ -60,7 +60,7 @@ def test_values_follow_the_route_and_else_the_name(override, approved, ann, zoe,
     assert list_overridden_paths(override) == [PATHS["export"]]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_removed_operation_is_named_in_plain_words(override, approved, ann, sign):
     approve_next(approved, ann, sign, None, **build_contract({"report": "/reports"}))
     assert list_overridden_paths(override) == []

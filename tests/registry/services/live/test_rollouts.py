@@ -82,7 +82,7 @@ def test_earlier_outage_does_not_roll_the_rollout_back(fleet: Fleet, oncall: Per
     assert watch_rollout(rollout) == "running"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None:
     fleet.start()
     assert "Rollout started: 1.1" in text(
@@ -96,7 +96,7 @@ def test_rollout_is_rolled_back_if_its_instances_stop_reporting(fleet: Fleet) ->
     assert watch_rollout(rollout, is_due=True) == "rolled_back"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_another_release_replaces_a_rollout(fleet: Fleet, oncall: Person) -> None:
     first = fleet.start()
     with pytest.raises(Conflict, match="is running"):
@@ -170,7 +170,7 @@ def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, 
     assert [value for name, value in properties.items() if name.endswith(".revision")] == ["1.0"]
 
 
-@pytest.mark.long("releases")
+@pytest.mark.slow
 def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann: Person) -> None:
     approver, on_call, architect = (
         make_token_client(
@@ -208,7 +208,7 @@ def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann:
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
-@pytest.mark.long("releases")
+@pytest.mark.slow
 def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> None:
     approver, release = sign_in(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = browsing.form(approver.get(release))

@@ -54,7 +54,7 @@ def get_served_version() -> str:
     return release.revision.version
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @WITH_ROLL_BACK
 def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, zoe: Person) -> None:
     report(oncall)
@@ -80,7 +80,7 @@ def test_other_alerts_roll_nothing_back(second: Integration, oncall: Person, ale
     assert get_served_version() == "1.1"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @WITH_ROLL_BACK
 def test_first_version_is_not_rolled_back(approved: Integration, oncall: Person) -> None:
     report(oncall)
@@ -148,7 +148,7 @@ def test_calls_that_failed_before_any_alert_count_as_trouble(
     assert get_served_version() == expected
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @WITH_ROLL_BACK
 @pytest.mark.parametrize(
     ("failure_shares", "expected"),
@@ -189,7 +189,7 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     assert re.search(r'"By">\s*the registry\s*<', sign_in(oncall).get("/environments/production/").text)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @WITH_ROLL_BACK
 def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
     approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: sample_data.Signs

@@ -52,7 +52,7 @@ def get_served_version(environment: Environment) -> str:
     return newest.revision.version if newest else ""
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_an_approval_releases_only_where_approval_is_enough(second: Revision, place: dict[str, Environment]) -> None:
     assert {slug: get_served_version(environment) for slug, environment in place.items()} == {
         "local": "1.1",
@@ -79,7 +79,7 @@ def test_promotion_serves_the_previous_environments_version(
         releases.promote(approved, place["staging"], by=zoe)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_publishing_cannot_bypass_the_promotion_policy(
     approved: Integration, place: dict[str, Environment], ann: Person, ada: Person, zoe: Person, sign: Any
 ) -> None:
@@ -101,7 +101,7 @@ def test_environments_cannot_promote_in_a_circle(place: dict[str, Environment], 
         Environment.objects.filter(slug="staging").update(release_policy="promote")
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_rolling_back_is_a_new_release_with_a_reason(
     second: Revision, place: dict[str, Environment], zoe: Person
 ) -> None:
@@ -121,7 +121,7 @@ def test_rolling_back_is_a_new_release_with_a_reason(
         releases.roll_back(first, by=zoe, reason="Again")
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_scheduled_release_is_made_when_due(second: Revision, place: dict[str, Environment], zoe: Person) -> None:
     due_at = timezone.now() + SOON
     scheduled = schedules.schedule(second, place["production"], due_at=due_at, by=zoe, reason="After the sale")
@@ -189,7 +189,7 @@ def test_scheduled_release_never_replaces_a_newer_version(
     assert get_served_version(place["production"]) == "1.2"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 @pytest.mark.parametrize("meanwhile", ["retired", "no longer an approver"])
 def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, meanwhile: str
@@ -208,7 +208,7 @@ def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
         ScheduledRelease.objects.update(state="waiting", ended_at=None)
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_promotion_stays_pending_until_its_own_environment_has_the_version(second, place, zoe):
     releases.publish(second, place["local"], by=zoe)
     assert PendingPromotion.objects.get().environment == place["production"]
@@ -249,13 +249,13 @@ def test_a_first_version_waits_for_its_promotion_to_production(review, catalog, 
     assert [pending.environment.slug for pending in PendingPromotion.objects.all()] == ["production"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_promotion_does_not_serve_what_the_previous_environment_lacks(approved, second, place, ada, zoe):
     later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
     assert releases.promote(approved, later, by=zoe).revision.version == "1.0"
 
 
-@pytest.mark.slow
+@pytest.mark.long("releases")
 def test_a_schedule_that_outlived_a_retirement_is_refused(approved, second, place, ann, zoe):
     """Earlier releases of the registry left a schedule waiting when its integration was retired."""
     scheduled = schedules.schedule(second, place["production"], due_at=timezone.now() + SOON, by=zoe)

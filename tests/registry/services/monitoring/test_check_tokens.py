@@ -112,6 +112,7 @@ def put(pipeline, **fields):
     return pipeline.client.put(f"{API}/synthetic-checks/production/{CONTRACT}", body, content_type="application/json")
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("reads_form", [False, True])
 def test_the_provider_gets_only_the_token(check, pipeline, issuer, provider, reads_form):
     issuer.reads_form = reads_form
@@ -190,6 +191,7 @@ def test_unusable_choices_are_refused(check, pipeline, issuer):
         check_credentials.build_columns(None, Contract(protocol="amqp"), "", "client", issuer.url)
 
 
+@pytest.mark.long("monitoring")
 def test_the_form_offers_the_signed_endpoint(secret_file, approved, ada, issuer):
     browser, url = sign_in(ada), reverse("synthetic-check", args=[approved.slug, "production", CONTRACT])
     page = browser.get(url)

@@ -16,7 +16,7 @@ from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.registry.services.monitoring.pipeline import API, Pipeline, hold_production, serve
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("monitoring")
 CONTRACT = "payments-api"
 OLD, NEW = "/production/health", "/production/new/health"
 

@@ -154,6 +154,7 @@ def test_no_recovery_is_told_without_good_calls(fleet, cora, good_minutes, then)
     assert list_notices(cora) == [BROKEN]
 
 
+@pytest.mark.long("monitoring")
 def test_minutes_in_which_the_registry_was_down_are_not_calm(fleet, cora):
     fleet.run(2, BAD)
     fleet.run(2, GOOD)
@@ -284,6 +285,7 @@ def test_a_check_shares_the_outage_and_has_to_pass_again_later(fleet, approved, 
     assert Event.objects.filter(kind__startswith="check.").count() == 2
 
 
+@pytest.mark.long("monitoring")
 def test_only_a_quiet_queue_tells_of_new_dead_letters(fleet, approved, catalog, cora):
     source = letters.create_source(approved, letters.create_broker(catalog.environments["production"]), by=cora)
     counts = []
@@ -298,7 +300,7 @@ def test_only_a_quiet_queue_tells_of_new_dead_letters(fleet, approved, catalog, 
         assert notice.startswith(f"Orders to payments, {source.place}: 1 dead letter arrived. {waiting} waiting.")
 
 
-@pytest.mark.long("monitoring")
+@pytest.mark.slow
 def test_a_teams_counted_queue_tells_that_team_and_its_chat(fleet, catalog, cora, paul, mia, mailoutbox):
     Person.objects.filter(pk=mia.pk).update(is_external=True)
     chat = {"format": "slack", "sealed_url": "x", "kinds": ["source.letters_arrived"], "created_by": cora}

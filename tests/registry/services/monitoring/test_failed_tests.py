@@ -63,6 +63,7 @@ def test_the_gate_follows_what_each_pipeline_last_saw(pipeline, runner):
         assert (pipeline.read_gate("tests", require_results="true") == "failed") == bool(red), run
 
 
+@pytest.mark.long("monitoring")
 def test_a_pass_beside_a_crash_is_not_known(pipeline):
     assert report("card-crashes", "cash-passes").unmatched_failures == ["test_card failed as a whole"]
     promises = pipeline.client.get(f"{API}/promises", {"environment": "production"}).json()["items"]
@@ -104,6 +105,7 @@ def test_a_pass_counts_from_its_own_version_on(pipeline, ann):
     assert pipeline.read_gate("tests", version="1.0") == "failed"
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("change", "state"), [(fix_typo, "failed"), (add_operation, "passed")])
 def test_a_failure_of_an_older_design_does_not_stop_its_repair(pipeline, approved, change, state):
     first = approved.in_force
@@ -122,7 +124,7 @@ def test_a_failure_does_not_return_with_its_title(pipeline):
     assert pipeline.read_gate("tests") == "not_checked"
 
 
-@pytest.mark.long("monitoring")
+@pytest.mark.slow
 def test_an_owner_dismisses_the_failures_that_they_saw(pipeline, approved, cora, mallory):
     browser, url = sign_in(cora), reverse("dismiss-failed-tests", args=[approved.slug])
 
@@ -170,6 +172,7 @@ def test_an_explicit_pass_ends_the_reporters_own_failures_from_its_version_on(pi
     assert pipeline.read_gate("tests", version="1.0") == "failed"
 
 
+@pytest.mark.long("monitoring")
 def test_an_explicit_pass_ends_no_crash_and_no_other_scenario(pipeline):
     pipeline.approve(lambda document: document["testing"].update(scenarios=SCENARIOS))
     send(pipeline, (f"{PAID} although {FAILS}", "<failure/>"), ("initializationError", "<error/>"))
@@ -194,6 +197,7 @@ def test_a_try_before_a_skipped_rerun_is_no_pass(pipeline, suite):
     assert send(pipeline, (PAID, ""), (PAID, "<skipped/>"), suite=suite)["stored"] == {}
 
 
+@pytest.mark.long("monitoring")
 def test_a_failure_follows_a_reworded_title(pipeline):
     report("card-fails")
     pipeline.approve(lambda document: document["testing"]["scenarios"][0].update(title="Order is paid"))

@@ -64,6 +64,7 @@ def test_a_result_lasts_as_long_as_what_it_tested(pipeline, seed):
         assert (pipeline.read_gate("tests", require_results="true") == "failed") == (set(notes.values()) != {"passed"})
 
 
+@pytest.mark.long("monitoring")
 def test_a_new_event_outdates_a_pass(pipeline):
     pipeline.report(PAID, "passed")
     pipeline.edit(lambda document: document.update(events=[{"name": "OrderPlaced"}]))
@@ -82,6 +83,7 @@ def test_results_of_earlier_releases_carry_over_in_two_queries(pipeline):
     assert [results[revision.pk][PAID].is_current for revision in revisions] == [True, True, False]
 
 
+@pytest.mark.long("monitoring")
 def test_a_discarded_draft_clears_no_failure(pipeline, ann):
     pipeline.report(PAID, "failed")
     draft = pipeline.edit(reword_paid)
@@ -91,6 +93,7 @@ def test_a_discarded_draft_clears_no_failure(pipeline, ann):
     assert pipeline.read_gate("tests") == "failed"
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("change", "state"), [(fix_typo, "failed"), (reword_paid, "passed")])
 def test_a_later_failure_of_an_older_version_counts_for_the_same_test(pipeline, change, state):
     pipeline.approve(change)
@@ -99,6 +102,7 @@ def test_a_later_failure_of_an_older_version_counts_for_the_same_test(pipeline, 
     assert pipeline.read_gate("tests") == state
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize("is_still_served", [True, False])
 def test_pruning_neither_loses_a_failure_nor_brings_it_back(pipeline, is_still_served):
     if is_still_served:
@@ -122,6 +126,7 @@ def test_a_listed_pact_can_be_reported_without_a_broker(pipeline):
     assert (pipeline.read_results()[title], pipeline.read_gate("tests")) == ("failed", "failed")
 
 
+@pytest.mark.long("monitoring")
 def test_the_page_shows_the_served_version_and_its_commands(pipeline, approved, ann):
     hold_production()
     pipeline.report(PAID, "passed")

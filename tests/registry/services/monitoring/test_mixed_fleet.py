@@ -14,7 +14,7 @@ from tests.reporting import send_report
 from tests.telemetry import Calls, observe
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("sdk_count", "sdk_failures", "all_failures", "calls", "error_percent"),
     [(1, 0, 30, 1_000, 3), (1, 50, 400, 1_000, 40), (1, 30, 30, 100, 30), (9, 3, 30, 900, 3)],

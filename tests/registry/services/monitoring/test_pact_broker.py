@@ -56,7 +56,7 @@ def get_outcome(integration: Integration) -> str | None:
     return last_result.outcome if last_result else None
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_only_changes_are_stored(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
     for success, changed, stored in ((None, 0, None), (True, 1, "passed"), (True, 0, "passed"), (False, 1, "failed")):
         stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=success)]}))
@@ -115,7 +115,7 @@ def test_the_latest_versions_only_count_if_they_have_no_branch(
     assert (get_outcome(approved), pact_status.find_problem(approved)) == (expected, problem)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("secret", "header"), [("reader:pass:word\n", "Basic cmVhZGVyOnBhc3M6d29yZA=="), ("token", "Bearer token")]
 )

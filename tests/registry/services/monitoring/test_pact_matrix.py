@@ -109,6 +109,7 @@ def test_an_old_verification_keeps_its_date_and_covers_no_new_operation(pipeline
     assert background.read_pact_brokers() == 0
 
 
+@pytest.mark.long("monitoring")
 def test_only_a_newer_verification_clears_a_failure_from_ci(pipeline, broker):
     broker.publish(PAIR, True, days_ago=1)
     pipeline.report(TITLE, "failed")

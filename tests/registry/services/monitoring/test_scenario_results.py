@@ -33,6 +33,7 @@ def get_outcomes(revision: Revision) -> dict[str, str]:
     }
 
 
+@pytest.mark.long("monitoring")
 def test_last_result_per_scenario_is_stored_with_an_event_per_report(
     draft: Revision, ann: Person, catalog: Catalog
 ) -> None:
@@ -96,7 +97,7 @@ def test_only_commenters_and_party_systems_can_report(
         report(draft, ReportedResult(PAID, "passed"), by=party)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_results_carry_forward_but_not_backward(approved: Integration, ann: Person) -> None:
     assert approved.in_force
     report(approved.in_force, ReportedResult(PAID, "passed"), by=ann)
@@ -106,7 +107,7 @@ def test_results_carry_forward_but_not_backward(approved: Integration, ann: Pers
     assert (get_outcomes(draft), get_outcomes(approved.in_force)) == ({PAID: "failed"}, {PAID: "passed"})
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_result_for_a_reviewed_text_counts_after_approval(
     review: Review, draft: Revision, ann: Person, sign: sample_data.Signs
 ) -> None:

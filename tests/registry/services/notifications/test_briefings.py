@@ -24,6 +24,7 @@ def submit_again(review, rto):
     return steps.submit_alone(draft, review.submitted_by)
 
 
+@pytest.mark.long("authoring")
 def test_each_signer_reads_what_changed_since_their_own_round(review, sign, cora, paul, ivy):
     sign_in(ivy).get("/integrations/orders-to-payments/review/")
     reviews.request_changes(review, by=cora, comment="Too fast")
@@ -39,6 +40,7 @@ def test_each_signer_reads_what_changed_since_their_own_round(review, sign, cora
     assert "since you last read this version" not in mails["zoe"]
 
 
+@pytest.mark.long("authoring")
 def test_open_comments_are_enough_to_request_changes_and_are_mailed(review, ann, cora, paul):
     question = threads.open_thread(review.revision, path="sla.rto", text="Why so fast?", by=paul)
     threads.reply(question, text="The bank wants it.", by=ann)

@@ -13,7 +13,7 @@ from tests.alerting import versions
 from tests.change_sets.steps import deliver_mails
 from tests.registry.services.review.signing_steps import submit
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long("authoring")
 
 
 @pytest.fixture(autouse=True)

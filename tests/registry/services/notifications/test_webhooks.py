@@ -118,7 +118,7 @@ def test_event_is_delivered_as_a_signed_cloud_event(
     assert abs(int(headers["webhook-timestamp"]) - timezone.now().timestamp()) < 60
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_unsubscribed_events_are_not_sent(hook: tuple[Webhook, str], integration: Integration) -> None:
     assert not Delivery.objects.exists()
 
@@ -131,7 +131,7 @@ def test_rolled_back_event_is_not_sent(hook: tuple[Webhook, str], review: Review
     assert Delivery.objects.count() == before
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_failed_delivery_is_retried_and_attempts_are_recorded(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review
 ) -> None:
@@ -150,7 +150,7 @@ def test_failed_delivery_is_retried_and_attempts_are_recorded(
     assert [headers["webhook-id"] for headers, _ in receiver.got] == [delivery.event_id] * 2
 
 
-@pytest.mark.long("authoring")
+@pytest.mark.slow
 def test_delivery_is_given_up_and_can_be_resent_manually(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:
@@ -170,7 +170,7 @@ def test_delivery_is_given_up_and_can_be_resent_manually(
     assert Event.objects.filter(kind="webhook.redelivered").count() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_an_address_that_fails_does_not_hold_up_the_others(
     hook: tuple[Webhook, str], receiver: Receiver, ada: Person, review: Review, ann: Person, settings: Any
 ) -> None:
@@ -183,7 +183,7 @@ def test_an_address_that_fails_does_not_hold_up_the_others(
     assert len(receiver.got) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_internal_address_is_never_contacted(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, settings: Any
 ) -> None:
@@ -218,7 +218,7 @@ def test_invalid_webhook_is_refused_by_field(receiver: Receiver, ada: Person, an
         webhooks.save(name="Mine", url=receiver.url, kinds=["review.signed"], by=ann)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_old_deliveries_are_pruned_unless_pending(hook: tuple[Webhook, str], review: Review) -> None:
     old = timezone.now() - timedelta(days=31)
     Delivery.objects.update(created_at=old)
@@ -227,7 +227,7 @@ def test_old_deliveries_are_pruned_unless_pending(hook: tuple[Webhook, str], rev
     assert deliveries.prune() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_status_410_deactivates_the_webhook(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person
 ) -> None:
@@ -239,7 +239,7 @@ def test_status_410_deactivates_the_webhook(
     assert Notice.objects.get(kind="webhook.gone").person == ada
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(
     ("retry_after", "minimum", "maximum"),
     [("1800", 1_800, 1_800), ("Wed, 21 Oct 2099 07:28:00 GMT", 86_400, 86_400), ("soon", 10, 11), ("", 10, 11)],
@@ -285,7 +285,7 @@ def chats(receiver, ada, catalog, settings):
     return [webhooks.save(**same, format=name, team=catalog.teams[team])[0] for name, team in targets]
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):
     assert (background.deliver_webhooks(), receiver.path) == (2, "/hook?sig=s3cret")
     slack, teams = (json.loads(body) for _, body in receiver.got)
@@ -296,7 +296,7 @@ def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):
     assert receiver.got[0][0]["content-type"].startswith("application/json")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ada):
     client.force_login(ada)
     chat, page = chats[0], reverse("webhook-edit", args=[chats[0].pk])
@@ -306,7 +306,7 @@ def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ad
     assert Webhook.objects.values_list("format", "sealed_url").get(name="New") == ("slack", chat.sealed_url)
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_groups_of_events_are_saved_as_single_events(chats, client, ada):
     client.force_login(ada)
     page, fields = reverse("webhook-edit", args=[chats[0].pk]), {"name": "New", "url": chats[0].url}
@@ -340,7 +340,7 @@ def test_every_event_has_a_chat_message_in_which_names_stay_text():
     assert chat_messages.build_message(redrive, integration).url.endswith("/dead-letters/redrives/7/")
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 @pytest.mark.parametrize(
     ("status", "states"),
     [
@@ -364,7 +364,7 @@ def test_an_unexpected_error_is_a_recorded_attempt(hook, receiver, review):
     assert Delivery.objects.get().next_attempt_at > timezone.now()
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_sending_again_ends_the_pause(hook, receiver, review, ada, django_capture_on_commit_callbacks):
     receiver.status = 503
     with back_off.enforce():
@@ -375,7 +375,7 @@ def test_sending_again_ends_the_pause(hook, receiver, review, ada, django_captur
         assert background.deliver_webhooks() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_metrics_and_the_self_check_count_refused_and_waiting_events(hook, receiver, review, client):
     receiver.status = 400
     background.deliver_webhooks()

@@ -15,7 +15,7 @@ from registry.services.operations import audit_archives
 from registry.services.review import evidence
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_chains_continue_through_two_archives(approved, as_owner, tmp_path):
     first, second = tmp_path / "first", tmp_path / "second"
     total, middle = Event.objects.count(), Event.objects.get(chain=approved.slug, sequence=3)

@@ -97,7 +97,7 @@ def test_too_many_connections_are_a_problem(monkeypatch):
     assert check("pool")[0] == "problem"
 
 
-@pytest.mark.slow
+@pytest.mark.long("authoring")
 def test_the_deployment_check_prints_every_check(monkeypatch):
     monkeypatch.delenv("DJANGO_ALLOW_ASYNC_UNSAFE", raising=False)  # The tests with a browser set it.
     cache.set(heartbeats.BEAT, time.time() - 310)

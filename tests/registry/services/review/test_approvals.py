@@ -303,7 +303,7 @@ def start_next_round(review: Review, by: Person, section: str, value: Any) -> Re
     return submit(save_section(draft, section, value, by=by, if_match=draft.etag), by)
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_signature_is_carried_over_if_its_sections_are_unchanged(
     review: Review, ann: Person, cora: Person, paul: Person, sign: Sign
 ) -> None:

@@ -84,7 +84,7 @@ def test_a_new_api_description_is_no_wording(approved, new_rules, ann):
     assert review.requirement["minimums"] == ALL_FIVE
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_an_edit_during_the_review_loses_the_rule_for_wording(approved, new_rules, ann):
     review = submit(ann, **reword(approved))
     record = review.record.model_copy(update={"sla": review.record.sla.model_copy(update={"support_hours": "Never"})})

@@ -78,7 +78,7 @@ def test_a_suggestion_is_not_applied_if_the_record_has_no_room_left(draft, ann, 
     assert Revision.objects.get().content_hash == edited.content_hash
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_a_suggestion_does_not_change_an_approved_version(review, thread, sign, ann, cora):
     threads.resolve(thread, by=cora)
     sign(review)

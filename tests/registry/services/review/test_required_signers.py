@@ -67,7 +67,7 @@ def test_owner_in_the_catalog_signs_instead_of_the_named_team(draft, ann, paul, 
     assert sign_as(review, "provider_lead", tess).saw["teams"] == ["treasury"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess, sign, client):
     second_lead = sample_data.create_person("tom", "Tom Trent")
     Membership.objects.create(team=Team.objects.get(slug="treasury"), person=second_lead, is_lead=True)
@@ -94,7 +94,7 @@ def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, p
     assert find_waiting(review, paul, tess) == ["paul"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_spare_signature_can_come_from_a_team_that_has_signed(approved, ann, ada, paul, tess):
     approvals.save_rule(name="Three", weight=10, minimums={"author": 1, "provider_lead": 3, "approver": 1}, by=ada)
     team = Team.objects.get(slug="treasury")

@@ -223,7 +223,7 @@ def test_accepting_a_proposal_counts_as_a_contribution(review: Review, cora: Per
     assert permissions.select_contributions_since_approval(review.integration).filter(person=zoe).exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_contributor_before_the_last_approval_can_approve(
     approved: Integration, sign: Sign, ann: Person, zoe: Person, ada: Person
 ) -> None:

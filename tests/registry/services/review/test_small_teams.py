@@ -113,7 +113,7 @@ def test_changing_the_mode_is_an_event_and_needs_an_administrator(ann, ada):
 # --- one team on both sides -------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 @pytest.mark.parametrize("role", ["consumer_lead", "provider_lead"])
 def test_the_lead_of_a_team_on_both_sides_signs_both_at_once(one_team, ann, cora, sign, role):
     review = submit(ann, parties=one_team)

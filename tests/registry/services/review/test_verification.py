@@ -253,7 +253,7 @@ def test_altered_checksum_list_fails_the_check(signed: Review, tmp_path: Path) -
     assert run_bundle_check(folder)[0] == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long("review")
 def test_bundle_without_a_manifest_verifies_and_lists_its_limits(signed: Review, tmp_path: Path) -> None:
     folder = unpack_bundle(signed, tmp_path)
     for name in ("manifest.json", "manifest.signature.json"):
@@ -286,6 +286,7 @@ def test_void_signatures_stay_in_the_evidence(review: Review, sign: Callable[...
     assert SignOff.objects.get().void_reason == "Withdrawn by Ann Archer: A better text"
 
 
+@pytest.mark.long("review")
 @given(seed=st.binary(min_size=32, max_size=32), message=st.binary(max_size=200), flip=st.integers(0, 511))
 def test_bundled_ed25519_agrees_with_a_library(seed: bytes, message: bytes, flip: int) -> None:
     key = Ed25519PrivateKey.from_private_bytes(seed)

@@ -64,7 +64,7 @@ def test_references_to_other_files_are_reported_by_line() -> None:
     assert find_note_lines(imported, "is circular") == [12]
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.large_input
 def test_references_that_repeat_much_are_bounded() -> None:
     item = {"get": {"tags": [f"t{n}" for n in range(2_000)], "parameters": [{"name": "a", "in": "query"}] * 500}}

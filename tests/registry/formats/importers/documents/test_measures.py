@@ -134,7 +134,7 @@ HOSTILE = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 @pytest.mark.parametrize("kind", HOSTILE)
 @pytest.mark.large_input
 def test_very_long_values_set_no_numeric_field(kind: str) -> None:

@@ -10,7 +10,7 @@ from registry.services.authoring import uploads
 from tests.full_record import FULL
 from tests.registry.formats.exporters.samples import export, load_demo
 
-pytestmark = [pytest.mark.django_db, pytest.mark.slow]
+pytestmark = [pytest.mark.django_db, pytest.mark.long("importing")]
 MISLEADING_TEXT = """Max retries: 9
 
 **Criticality:** Critical

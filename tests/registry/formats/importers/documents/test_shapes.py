@@ -77,7 +77,7 @@ def test_each_value_is_right_or_asked_about(name):
             assert (imported.left_out, imported.document.get("notes")) == ((), None), blocks
 
 
-@pytest.mark.slow
+@pytest.mark.long("importing")
 def test_a_word_that_is_added_anywhere_is_kept():
     lines = read_sample("filled.md").split("\n")
     rng = random.Random(1)

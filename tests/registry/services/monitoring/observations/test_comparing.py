@@ -70,7 +70,7 @@ def stopped_clock(approved, monkeypatch):
     monkeypatch.setattr(timezone, "now", lambda: now)
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_calls_that_fit_the_design_are_in_no_list():
     observe(
         Calls(server="payments.example.com", per_minute=60), Calls(server="payment-service.shop.svc", per_minute=60)
@@ -208,7 +208,7 @@ def test_aliases_and_ignored_calls_last_until_they_are_undone(catalog, ann):
     assert list_entries("undesigned", "provider") == ["logs"]
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     "calls", [Calls(per_minute=0.2), Calls(per_minute=90_000, shares=SLOW), Calls(shares={"0.005": 1, "+Inf": 1})]
 )
@@ -223,7 +223,7 @@ def test_proposed_settings_break_no_rule_about_a_policy(calls, ann):
     assert System.objects.filter(name="api.bank.example").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("minutes_ago", "expected"), [((2, 1, 0), None), (range(20, -1, -5), 500)])
 def test_a_draft_states_no_load_from_the_first_minutes(approved, ann, minutes_ago, expected):
     observe(Calls("payment-service", "bank", 300), minutes_ago=minutes_ago)
@@ -231,7 +231,7 @@ def test_a_draft_states_no_load_from_the_first_minutes(approved, ann, minutes_ag
     assert integration.revisions.get().record.contracts[0].expected_requests_per_minute == expected
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_a_fix_is_a_draft_with_the_evidence_and_releases_nothing(approved, ann):
     observe(Calls(per_minute=300, shares=SLOW))
     release_count = Release.objects.count()
@@ -277,7 +277,7 @@ def test_charts_budget_and_release_check_follow_the_telemetry(approved, producti
     assert checks["observed_errors"].text.startswith("OpenTelemetry HTTP client: ")
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(("failed", "state"), [(0, "passed"), (50, "failed")])
 def test_release_check_uses_the_calls_of_an_sdk_that_replaces_telemetry(approved, production, failed, state):
     observe(Calls(), minutes_ago=(9, 8, 7))

@@ -86,6 +86,7 @@ def observe(server_url, approved, catalog, monkeypatch):
     return read_case
 
 
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("case", "state", "word"),
     [

@@ -70,6 +70,7 @@ def test_a_difference_that_has_ended_is_neither_fixed_nor_accepted(difference, a
         entries.accept(difference, days=7, reason="A sale", by=ann)
 
 
+@pytest.mark.long("monitoring")
 def test_a_fix_does_not_change_a_version_in_review(difference, ann):
     states.submit(drafts.propose_fix(difference, by=ann), by=ann)
     with pytest.raises(Conflict, match="is in review and can't be edited"):

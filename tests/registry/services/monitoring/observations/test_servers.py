@@ -27,7 +27,7 @@ def answer_slowly(_):
     return 200, json.dumps(EMPTY).encode()
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 @pytest.mark.parametrize(
     ("answer", "state", "message"),
     [
@@ -71,7 +71,7 @@ def test_a_server_that_is_down_or_not_allowed_says_so(settings):
     assert requests == []
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_password_token_tenant_and_private_authority_are_used(tmp_path):
     authority = Authority(tmp_path)
     with run_canned_server(answer_with(Calls()), authority.build_server_context("127.0.0.1")) as (url, requests):
@@ -120,7 +120,7 @@ def test_a_reading_that_was_overtaken_is_not_counted_twice():
     assert ObservedPair.objects.get().days.get().summary["calls"] == 500
 
 
-@pytest.mark.slow
+@pytest.mark.long("monitoring")
 def test_the_number_of_queries_does_not_depend_on_the_number_of_pairs():
     counts = []
     for size in (2, 2, 200):

@@ -78,6 +78,7 @@ def prometheus(tmp_path_factory):
         yield url
 
 
+@pytest.mark.long("monitoring")
 def test_the_sources_are_found_with_their_calls_errors_and_units(prometheus, catalog):
     server = telemetry.connect(f"{prometheus}/graph")
     telemetry.run_worker(NOW)
