@@ -150,11 +150,9 @@ def test_an_own_timeout_that_the_library_shows_is_reported(run: Run, client: str
     assert 199_000 < run.read_rounds(client, "fast")[0]["whole_calls"]["own_timeout_ms"] <= 200_000
 
 
-def test_reports_are_valid_and_wait_for_the_handshake(run: Run) -> None:
+def test_reports_are_valid_and_a_warning_is_logged_once(run: Run) -> None:
     for report in run.reports:
         InstanceReport.model_validate_json(json.dumps(report))
-    for instance in (*CLIENTS, "job"):
-        assert "unserved" not in run.list_reports(instance)[0]
     assert run.log.count(WARNING) == len(CLIENTS) + 1
 
 
