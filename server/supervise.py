@@ -8,7 +8,7 @@ import signal
 import socket
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPConnection, HTTPException
@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 from server.config.environment import BadEnvironment, env, env_int
 from server.demo.first_request import describe_first_request
 from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
-from server.launching.forks import TASK_MODULES, WEB_MODULES, load_shared_code, run_to_end, start_module
+from server.launching.forks import TASK_MODULES, WEB_MODULES, load_models, load_shared_code, run_to_end, start_module
 from server.launching.processes import (
     NOTE_EVERY_S,
     Running,
@@ -131,7 +131,7 @@ class Supervisor:
         self.environment.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
         self.start_servers()
         self.load_code()
-        sign_in_help = self.prepare()
+        sign_in_help = self.prepare(meanwhile_load=WEB_MODULES)
         self.start_workers()
         return sign_in_help + describe_first_request(self.state / DEMO_ACCESS_FILE, self.url)
 
@@ -154,17 +154,17 @@ class Supervisor:
                 child.start()
 
     def load_code(self) -> None:
-        """Load the code and the settings that all processes start with."""
+        """Load the settings and the models that all processes start with."""
         os.chdir(PROJECT)
         os.environ.update(self.environment, HOST=self.host, PORT=str(self.port))
         os.environ["WEB_SOCKET"] = str(get_web_socket(self.state))
         # Only `prepare` connects as the owner of the tables.
         os.environ["DATABASE_URL"] = os.environ.get("APP_DATABASE_URL") or os.environ["DATABASE_URL"]
         with step("Loading the code"):
-            load_shared_code(WEB_MODULES)
+            load_models()
 
-    def prepare(self, *options: str) -> str:
-        process = run_to_end("prepare", ["server.prepare", *options], self.environment)
+    def prepare(self, *options: str, meanwhile_load: Sequence[str]) -> str:
+        process = run_to_end("prepare", ["server.prepare", *options], self.environment, meanwhile_load=meanwhile_load)
         if process.returncode:
             raise CannotRun("The registry could not start. See above.")
         return process.stdout
@@ -186,7 +186,7 @@ class Supervisor:
             self.wait_for_web()
         if is_demo and (self.state / DEMO_HISTORY_MARKER).exists():
             print(f"  You can sign in at {self.url} while the demo's history is loaded.", flush=True)
-            self.prepare("--history")
+            self.prepare("--history", meanwhile_load=TASK_MODULES)
         load_shared_code(TASK_MODULES)
         for child in others:
             child.start()

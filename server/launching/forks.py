@@ -29,12 +29,18 @@ PR_SET_PDEATHSIG = 1
 PR_SET_NAME = 15
 
 
+def load_models() -> None:
+    """Load the first part of the shared code, which is enough to prepare the tables."""
+    if CAN_FORK:
+        os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
+        django.setup()
+
+
 def load_shared_code(modules: Sequence[str]) -> None:
     """Load what the copies need. This must start no thread and open no connection, because copies can't share those."""
     if not CAN_FORK:
         return
-    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
-    django.setup()
+    load_models()
     reverse("home")  # imports all views
     engines.all()
     share_modules(modules)
@@ -56,14 +62,21 @@ def start_module(name: str, arguments: Sequence[str], log: Path | None = None) -
     return spawn([sys.executable, "-m", *arguments], log=log, exit_signal=signal.SIGTERM, env=os.environ)
 
 
-def run_to_end(name: str, arguments: Sequence[str], environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
-    """Run the equivalent of `python -m` with these arguments, and return its status and its standard output."""
+def run_to_end(
+    name: str, arguments: Sequence[str], environment: Mapping[str, str], *, meanwhile_load: Sequence[str] = ()
+) -> subprocess.CompletedProcess[str]:
+    """Run the equivalent of `python -m` with these arguments, and return its status and its standard output.
+
+    If `meanwhile_load` names modules, this process loads the shared code with them while it waits.
+    """
     if not CAN_FORK:
         command = wrap_to_exit_with_parent([sys.executable, "-m", *arguments], signal.SIGTERM)
         return subprocess.run(command, stdout=subprocess.PIPE, env=environment, text=True, check=False)
     with tempfile.TemporaryFile("w+", encoding="utf-8") as output:
         fork = Fork(name, arguments, output=output, environment=environment)
         try:
+            if meanwhile_load:
+                load_shared_code(meanwhile_load)
             status = fork.wait()
         finally:
             stop_all([(fork, signal.SIGTERM)])
