@@ -146,9 +146,7 @@ def describe_losses(plan: Plan) -> Iterator[Note]:
     name = plan.environment.name
     for contract, instances in plan.lost_contracts.items():
         headline = f"This version has no contract {contract}, which is in use in {name}."
-        effect = (
-            "Those calls will fail. In the SDK's “signed” mode, they lose all settings instead. No alert covers them."
-        )
+        effect = "Those calls lose their settings, and fail if their URL came from them. No alert covers them."
         yield Note(headline, f"It is used by {_name_instances(instances)}. {effect}", True)
     if plan.excluded_instances:
         headline = f"This version removes a system that runs in {name}."
