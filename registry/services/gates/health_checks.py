@@ -21,7 +21,7 @@ from registry.services.monitoring.promises.situation import Situation
 from registry.services.monitoring.promises.testing import judge_check, name_check_problem
 from registry.services.monitoring.queue_states import QueueState
 from registry.services.server_readings import explain_unread, load_servers
-from registry.telemetry.current import Proof, Reading
+from registry.telemetry.current import Doubt, Proof, Reading
 
 HOUR = timedelta(hours=1)
 
@@ -56,6 +56,7 @@ def check_health(
     checks = [
         _check_circuit_breakers(situation.readings, current),
         *_check_unsigned_calls(situation.readings, current),
+        *_check_sampled_calls(situation.readings, environment),
         _check_alerts(situation.alerts, integration, environment),
         synthetic,
         dead_letters,
@@ -99,6 +100,11 @@ def _check_unsigned_calls(readings: list[Reading], current: EnvironmentState) ->
     return [
         Check("observed_errors", "failed", reading.describe_in(current.environment.name), fix) for reading in failing
     ]
+
+
+def _check_sampled_calls(readings: list[Reading], environment: Environment) -> list[Check]:
+    sampled = [reading for reading in readings if reading.doubt == Doubt.SAMPLED]
+    return [Check("observed_errors", "not_checked", reading.describe_in(environment.name)) for reading in sampled]
 
 
 def _check_doubts(readings: list[Reading], environment: Environment) -> list[Check]:
