@@ -92,7 +92,8 @@ def judge(condition):
 @pytest.mark.parametrize("seed", range(3))
 def test_an_accepted_route_gets_what_its_words_mean(seed):
     draw = random.Random(seed)
-    accepted, wrong = [], []
+    accepted: list[object] = []
+    wrong: list[object] = []
     for text, meant in (draw_text(draw) for _ in range(150)):
         is_accepted, routed = judge(text)
         if is_accepted:

@@ -196,7 +196,7 @@ def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann:
         [entry] = approver.get(url).json()["items"]
     with QueryLimit(5):
         assert approver.get(f"{url}/{key}").json() == entry
-    assert entry["previous"] == {"revision": "1.0", "instances": 3, "calls": 0, "errors": 0}
+    assert entry["previous"] == {"revision": "1.0", "instances": 3, "calls": 0, "errors": 0, "succeeded": 0}
     assert post(on_call, f"/{key}/complete", {}).status_code == 403
     assert post(architect, f"/{key}/roll-back", {}).status_code == 403
     with QueryLimit(25):
@@ -218,7 +218,7 @@ def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> N
     fleet.call()
     fleet.call(failures=3)
     with QueryLimit(15):
-        assert "1.1 new 1 100 3 3.0%" in text(approver.get(page))
+        assert "1.1 new 1 100 97 3 3.0%" in text(approver.get(page))
     assert approver.get(f"{reverse('releases-diff', args=[SLUG])}?environment=production&to=4")["Location"] == page
     assert page in approver.get(reverse("live", args=[SLUG])).content.decode()
     assert 'name="act"' not in sign_in(mallory).get(page).content.decode()
