@@ -32,7 +32,7 @@ class RolloutList(Endpoint):
     def post(self, request: Request, slug: str) -> Response:
         """Release a version to a share of the instances first. Approvers only.
 
-        After `minutes`, it is released to all instances. If errors rise, it is rolled back automatically.
+        After `minutes`, it is released to all instances. If its calls go worse, it is rolled back automatically.
         """
         by = get_person(request)
         owner = get_integration(slug)

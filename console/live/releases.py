@@ -49,7 +49,7 @@ ROLLOUT_FIELDS = (
     (
         "tolerance_percent",
         "Tolerance, in percentage points",
-        "The version is rolled back if it raises the error rate by more than this.",
+        "The version is rolled back if more calls fail, or fewer succeed, by more than this.",
     ),
 )
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])

@@ -1,4 +1,4 @@
-"""Rollouts: releases a version to some instances, and then to all, or rolls it back if their errors rise."""
+"""Rollouts: releases a version to some instances, and then to all, or rolls it back if their calls go worse."""
 
 from collections.abc import Collection
 from dataclasses import replace
