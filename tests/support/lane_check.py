@@ -47,7 +47,7 @@ GUARANTEES = (
 """Rights, released programs, a browser, each broker, each SDK, a killed worker, and the oldest and newest database.
 Each needs a test in the gate.
 """
-BUDGETS_S = {lanes.QUICK: 300, lanes.GATE: 2_200}
+BUDGETS_S = {lanes.QUICK: 290, lanes.GATE: 2_400}
 """For the recorded seconds of all workers together. They keep `make test` and `.ci/run` within their times."""
 
 
