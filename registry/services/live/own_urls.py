@@ -48,8 +48,10 @@ class OwnUrlUsers:
 
 
 def name_instances(names: Iterable[str], count: int) -> str:
-    shown = sorted(names)[:MAX_NAMED_INSTANCES]
-    return join_words([*shown, f"{count - len(shown):,} more"] if count > len(shown) else shown)
+    labels = sorted(names)[:MAX_NAMED_INSTANCES]
+    if count > len(labels):
+        labels.append(f"{count - len(labels):,} more")
+    return join_words(labels)
 
 
 def list_differing(integration: Integration, environment_slug: str) -> list[OwnUrlUsers]:
