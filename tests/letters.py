@@ -36,17 +36,17 @@ _numbers = itertools.count(1)
 TYPE = "com.example.orders.order.placed.v1"
 SCHEMA = {"type": "object", "required": ["order"], "properties": {"order": {"type": "integer"}}}
 _TOPIC = {"kind": "topic", "broker": "Kafka main", "producer": "payment-service"}
+EVENT = {
+    "name": "order.PLACED",
+    "type": TYPE,
+    "source": "https://orders.example.com/orders",
+    "published_by": "payment-service",
+    "consumed_by": ["order-service"],
+    "data_schema": json.dumps(SCHEMA),
+}
 SECTIONS: dict[str, Any] = {
-    "events": [
-        {
-            "name": "order.PLACED",
-            "type": TYPE,
-            "source": "https://orders.example.com/orders",
-            "published_by": "payment-service",
-            "consumed_by": ["order-service"],
-            "data_schema": json.dumps(SCHEMA),
-        }
-    ],
+    # With two events on the topic, a test can use any body as long as it names no type.
+    "events": [EVENT, EVENT | {"name": "order.REPEATED", "type": "com.example.orders.order.repeated.v1"}],
     "topics": [
         {**_TOPIC, "name": "orders.events", "key": "tenant", "retention": "P7D", "dead_letter": "orders.dlq"},
         {**_TOPIC, "name": "orders.dlq", "retention": "P30D"},

@@ -3,6 +3,7 @@
 import hashlib
 import uuid
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import partial
@@ -11,7 +12,7 @@ from typing import Any, Self
 from registry import brokers
 from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
 from registry.dead_letters import decoding, failure_headers
-from registry.dead_letters.content import conventions, envelopes, expiries, masking, payloads
+from registry.dead_letters.content import conventions, envelopes, expiries, flat_entries, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload
@@ -25,7 +26,9 @@ from registry.dead_letters.redrives import differences, messages
 from registry.design.definitions import schema_traversal, schemas
 from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_effective_topics
+from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
+from registry.design.record.topic_users import list_live_topics
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.models.dead_letters.letters import GENERATED_ID
 from registry.services.validation import truncate
@@ -60,6 +63,8 @@ class TopicDesign:
     """The hidden fields and headers. They are never stored in clear text, and no part of the body is quoted."""
     steps: int = MAX_STEPS
     writer_schemas: SchemaFinder = field(default_factory=NoSchemas)
+    only_schemas: dict[str, str] = field(default_factory=dict)
+    """The JSON Schema of each topic that has only one event, for messages that name no type."""
 
     @classmethod
     def load(cls, source: DeadLetterSource) -> Self:
@@ -82,7 +87,7 @@ class TopicDesign:
         guarantee = next((ordering.guarantee for ordering in record.ordering if ordering.topic == topic), None)
         all_schemas = {event.type: event.data_schema for event in record.events if event.type and event.data_schema}
         valid_schemas = {name: text for name, text in all_schemas.items() if _is_valid_schema(text)}
-        return cls(key or "", guarantee != "none", valid_schemas, mask)
+        return cls(key or "", guarantee != "none", valid_schemas, mask, only_schemas=_list_only_schemas(record))
 
     @property
     def hides_key(self) -> bool:
@@ -154,6 +159,8 @@ def build_dead_letter(
     cause = read_cause(source, payload, mask)
     failure = conventions.read_failure(source, payload, design.mask) if design.mask else cause.unmasked
     id_kind, identity = identify(source, message, attempt)
+    columns = describe_payload(source, message, payload, body, mask, cause.masked)
+    topic = get_topic(source, columns["destination"], columns["origin_conflict"])
     letter = DeadLetter(
         source=source,
         id_kind=id_kind,
@@ -161,7 +168,7 @@ def build_dead_letter(
         ordering_key=hide_key(source, build_ordering_key(source, message, payload, body, design), mask),
         moved_at=at,
         attempts=failure.attempts if failure.attempts is not None and 0 <= failure.attempts <= MAX_ATTEMPTS else None,
-        schema_problem=describe_schema_problem(payload, body, design, mask),
+        schema_problem=describe_schema_problem(source, topic, payload, body, design, mask),
         position=truncate(message.position, 200),
         partition=truncate(message.partition, 100),
         size=len(message.body),
@@ -172,18 +179,31 @@ def build_dead_letter(
         unsettled_count=message.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
         mark=message.mark if id_kind == DeadLetter.IdKind.WEAK else "",
         **hide_id(source, _choose_wire_id(source, message, payload, body), mask),
-        **describe_payload(source, message, payload, body, mask, cause.masked),
+        **columns,
     )
     letter.group = build_group(letter, payload, mask, cause)
     return letter
 
 
-def describe_schema_problem(payload: DecodedPayload, body: ParsedBody, design: TopicDesign, mask: Mask) -> str | None:
-    if not design.schemas:
+def get_topic(source: DeadLetterSource, destination: str, origin_conflict: str | None) -> str:
+    """Return the topic that a message with these columns belongs to, or "" if it came from an unknown one."""
+    return "" if origin_conflict else destination or source.topic
+
+
+def describe_schema_problem(
+    source: DeadLetterSource, topic: str, payload: DecodedPayload, body: ParsedBody, design: TopicDesign, mask: Mask
+) -> str | None:
+    """Return what the design's schema rejects in the body that a redrive sends.
+
+    That is "" if the body is valid, and None if it can't be validated.
+    """
+    if not design.schemas and not design.only_schemas:
         return None
-    problem = _check_schema(
-        body, _get_event_type(payload.headers, body, failure_headers.parse(payload.headers)), design, mask
-    )
+    with suppress(envelopes.UnsendableEnvelope):
+        if original := envelopes.take_out(source, payload, envelopes.get_location(source)):
+            payload = design.decode(original)
+            body = parse_decoded_body(payload)
+    problem = _check_schema(body, _choose_schema(source, topic, payload, body, design), design, mask)
     return problem and truncate(mask.redact(problem), 500)
 
 
@@ -317,12 +337,14 @@ def get_message_id(source: DeadLetterSource, message: BrokerMessage, body: Parse
     return message.message_id or event_id
 
 
-def find_schema_problem(message: BrokerMessage, design: TopicDesign) -> str | None:
-    """Return what the design's schema rejects in the body, "" if it is valid, or None if it can't be validated."""
-    payload = design.decode(message)
+def find_schema_problem(letter: DeadLetter, edited: PlainPayload) -> str | None:
+    """Check an edit of this message: see `describe_schema_problem`."""
+    design = TopicDesign.load(letter.source)
+    payload = design.decode(edited)
     body = parse_decoded_body(payload)
-    event_type = _get_event_type(message.headers, body, failure_headers.parse(message.headers))
-    return _check_schema(body, event_type, design, design.mask.bind(payload, fields=body.value))
+    topic = get_topic(letter.source, letter.destination, letter.origin_conflict)
+    mask = design.mask.bind(payload, fields=body.value)
+    return describe_schema_problem(letter.source, topic, payload, body, design, mask)
 
 
 def parse_decoded_body(payload: DecodedPayload) -> ParsedBody:
@@ -459,9 +481,19 @@ def _read_fact(headers: Headers, body: ParsedBody, name: str, mask: Mask) -> str
     return truncate(mask.redact_copies(mask.apply(text) if mask.credentials else text), MAX_FACT_LENGTH)
 
 
-def _check_schema(body: ParsedBody, kind: str, design: TopicDesign, mask: Mask) -> str | None:
-    """Return what the design's schema rejects, or None if there is no schema or the validation would take too long."""
-    schema = design.schemas.get(kind)
+def _choose_schema(
+    source: DeadLetterSource, topic: str, payload: DecodedPayload, body: ParsedBody, design: TopicDesign
+) -> str | None:
+    if event_type := _get_event_type(payload.headers, body, failure_headers.parse(payload.headers)):
+        return design.schemas.get(event_type)
+    # A task has its library's fields around the data, and a flat entry of Redis has only texts.
+    if payload.type_name or flat_entries.list_fields(source, payload):
+        return None
+    return design.only_schemas.get(topic)
+
+
+def _check_schema(body: ParsedBody, schema: str | None, design: TopicDesign, mask: Mask) -> str | None:
+    """Return what the schema rejects, or None if there is no schema or the validation would take too long."""
     if schema is None or not body.is_read:
         return None
     if body.is_xml:
@@ -474,6 +506,27 @@ def _check_schema(body: ParsedBody, kind: str, design: TopicDesign, mask: Mask) 
     )
     design.steps -= steps
     return truncate(str(comparison), 500) if comparison.wrong or comparison.fits else None
+
+
+def _list_only_schemas(record: DesignRecord) -> dict[str, str]:
+    """An event that names no topic may be on any of them, and is only known to be if there is no other."""
+    live_names = [topic.name or "" for topic in list_live_topics(record)]
+    unplaced_events = [event for event in record.events if not event.topic and not event.webhook]
+    only_schemas = {}
+    for name in live_names:
+        events = [event for event in record.events if event.topic == name] + unplaced_events
+        is_only_event = len(events) == 1 and (events[0].topic or len(live_names) == 1)
+        if is_only_event and (schema := _get_json_schema(events[0])):
+            only_schemas[name] = schema
+    return only_schemas
+
+
+def _get_json_schema(event: Event) -> str:
+    """Return "" unless the event is sent as JSON, and has a schema that can be used."""
+    is_json = "json" in (event.media_type or "json") and not event.avro_schema and not event.proto_schema
+    if is_json and event.data_schema and _is_valid_schema(event.data_schema):
+        return event.data_schema
+    return ""
 
 
 def _is_valid_schema(schema: str) -> bool:

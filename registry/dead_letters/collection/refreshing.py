@@ -192,16 +192,18 @@ def _compute_columns(
     cause: parsing.Cause,
 ) -> dict[str, Any]:
     body = parsing.parse_decoded_body(payload)
-    key = letter.ordering_key
-    schema_problem = letter.schema_problem
-    if letter.has_unread_fields and body.has_fields and payload.layers:
-        if not key and letter.state != DeadLetter.State.PUBLISHING:
-            key = parsing.build_key_from_body(letter.source, payload, body, design)
-        schema_problem = parsing.describe_schema_problem(payload, body, design, mask)
-    elif schema_problem and mask.credentials:
-        # A version before 0.12.0 has quoted the body.
-        schema_problem = parsing.describe_schema_problem(payload, body, design, mask) or parsing.REDACTED_SCHEMA_PROBLEM
     source = letter.source
+    columns = parsing.describe_payload(source, original, payload, body, mask, cause.masked)
+    topic = parsing.get_topic(source, columns["destination"], columns["origin_conflict"])
+    key = letter.ordering_key
+    is_newly_read = letter.has_unread_fields and body.has_fields and payload.layers
+    if is_newly_read and not key and letter.state != DeadLetter.State.PUBLISHING:
+        key = parsing.build_key_from_body(source, payload, body, design)
+    schema_problem = parsing.describe_schema_problem(source, topic, payload, body, design, mask)
+    if schema_problem is None and not is_newly_read:
+        # The batch may have used up its steps. The earlier problem may quote the body.
+        is_quoting = letter.schema_problem and mask.credentials
+        schema_problem = parsing.REDACTED_SCHEMA_PROBLEM if is_quoting else letter.schema_problem
     if source.original_key_field and letter.state != DeadLetter.State.PUBLISHING:
         message = BrokerMessage("", original.body, original.headers, original.key)
         key = parsing.build_ordering_key(source, message, payload, body, design)
@@ -212,7 +214,7 @@ def _compute_columns(
     return {
         "attempts": failure.attempts or letter.attempts,
         "died_at": died_at,
-        **parsing.describe_payload(letter.source, original, payload, body, mask, cause.masked),
+        **columns,
         "ordering_key": parsing.hide_key(letter.source, key, mask),
         "schema_problem": schema_problem and truncate(mask.redact(schema_problem), 500),
     }

@@ -142,9 +142,7 @@ def edit(
         # A redrive's pages show the reason without reading the message.
         reason=truncate(mask.redact(reason), MAX_REMARK_LENGTH),
         wire_id=wire_id,
-        schema_problem=parsing.find_schema_problem(
-            BrokerMessage("", encoded.body, encoded.headers), TopicDesign.load(letter.source)
-        ),
+        schema_problem=parsing.find_schema_problem(locked_letter, encoded),
         summary=truncate(edit_diff.compare(base_payload.original, after, mask.names).summary, 300),
         **payloads.encrypt_edit(locked_letter, encoded.body, encoded.headers),
     )

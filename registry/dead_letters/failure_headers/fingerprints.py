@@ -12,12 +12,19 @@ from .stacks import find_root_error
 MAX_LENGTH = 300
 MAX_COMPARED_LENGTH = 2_000
 """The number of characters of an error message that are compared. Later ones rarely distinguish errors."""
+_QUOTED_NAME = r"""(?-i:["'](?![A-Z]+\d?["'])[A-Za-z_$][A-Za-z_.-]{0,62}\d?["'])"""
+"""A word in quotes that can be a field's name. EUR and user4711 are values."""
 _VARIABLE_PART = re.compile(
     r"""
       (?P<kept>  # Status codes, error codes and the names of fields are what tells causes apart.
           \b(?:http(?:/\d(?:\.\d)?)?|status(?:[ _]?code)?)[ :=]{1,3}[1-5]\d\d\b(?![.,-]\d)
         | \b(?:ORA-|SQLSTATE[ :=\[]{1,3})[0-9][0-9A-Z]{4}\b
-        | \b(?:field|property|column|constraint)[ ]["'][a-z_.]{1,63}["'] )
+        | \b(?:field|property|column|constraint)[ ]["'][a-z_.]{1,63}["']
+        | \b(?:field|property|column|attribute|key|KeyError|parameter|argument|member|element|reading|setting|because)
+          :?[ ]NAME
+        | "path":[ ]?\[\s{0,20}NAME
+        | (?<!\w)NAME(?=[ ](?:field|property|attribute|is[ ](?:a[ ])?required|is[ ]missing|must[ ]be)\b)
+        | (?m:^NAME$) )  # The whole message of Python's KeyError
     | (?P<url>   \b[a-z][a-z0-9+.-]{1,10}://[^\s"'<>]{1,500} )
     | (?P<email> [\w.+-]{1,64}@[\w-]{1,63}(?:\.[\w-]{1,63}){1,5} )
     | (?P<uuid>  \b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b )
@@ -32,7 +39,7 @@ _VARIABLE_PART = re.compile(
         | [A-Z]{5,12}(?=[ ](?:not[ ]found|does[ ]not[ ]exist|already[ ]exists))
         | (?!SELECT|INSERT|UPDATE|DELETE|CREATE|UNIQUE|ACTIVE|[A-Z]{4}ED)[A-Z]{6} )\b) )
     | (?P<n>     [+-]?\d+(?:[.,]\d+)* )
-    """,
+    """.replace("NAME", _QUOTED_NAME),
     re.VERBOSE | re.IGNORECASE,
 )
 

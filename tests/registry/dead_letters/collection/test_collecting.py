@@ -18,10 +18,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.brokers import BrokerMessage
+from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import ledger, sources
-from registry.dead_letters.collection import collecting, leases, message_store, parsing
+from registry.dead_letters.collection import collecting, leases, message_store, parsing, refreshing
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import payloads
+from registry.design.record import DesignRecord
 from registry.models import (
     DeadLetter,
     DeadLetterGroup,
@@ -49,7 +51,7 @@ TIMEOUT_HEADERS = {
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return letters.build_document()
+    return letters.build_document(events=[letters.EVENT])
 
 
 @pytest.fixture
@@ -428,15 +430,59 @@ def test_broker_key_is_the_ordering_key_unless_the_topic_is_unordered(stream: De
         (b'{"order": 1}', (("ce_type", letters.TYPE),), ""),
         (b"not json", (("ce_type", letters.TYPE),), "The body is not JSON: line 1, column 1: expecting value"),
         (build_event(type="other"), (), None),
-        (b'{"order": 1}', (), None),
+        (b'{"order": 1}', (), ""),
+        (b'{"order": "12"}', (), "$.order: '12' is not of type 'integer'"),
+        (b'{"order": "12"}', (("x-registry-topic", "refunds.events"),), None),
+        (b'{"order": "12"}', ((REDIS_FIELDS, "It has no field data."),), None),
+        (b'{"pattern": "placed", "data": {"order": 1}}', (), None),
         (build_event(data="x" * 1_000_000), (("ce_type", letters.TYPE),), None),
     ],
 )
 def test_bodies_are_validated_against_their_event_schema(
     stream: DeadLetterSource, body: bytes, headers: tuple[tuple[str, str], ...], problem: str | None
 ) -> None:
+    stream.place_kind = "data"
+    stream.save()
     [letter] = collect(stream, build_message(body, *headers))
     assert letter.schema_problem == problem
+
+
+@pytest.mark.parametrize(
+    ("events", "is_checked"),
+    [
+        ([{}], True),
+        ([{"type": None, "envelope": "none"}], True),
+        ([{}, {"name": "refund.PAID", "type": "refund", "topic": "refunds.events"}], True),
+        ([{}, {"name": "order.PAID", "type": "paid", "data_schema": None}], False),
+        ([{"topic": "refunds.events"}], False),
+        ([{"topic": None}], False),
+        ([{}, {"name": "order.PAID", "type": "paid", "topic": None}], False),
+        ([{"media_type": "application/xml"}], False),
+    ],
+)
+def test_plain_json_is_only_checked_if_its_topic_has_one_event(
+    stream: DeadLetterSource, events: list[dict[str, Any]], is_checked: bool
+) -> None:
+    stream.place_kind = "data"
+    topics = [{"name": "orders.events"}, {"name": "refunds.events"}]
+    events = [letters.EVENT | {"topic": "orders.events"} | changes for changes in events]
+    record = DesignRecord.model_validate({"events": events, "topics": topics})
+    design = parsing.TopicDesign.from_record(record, stream.topic)
+    message = build_message(b'{"order": "12"}')
+    letter = parsing.build_dead_letter(stream, message, design, at=timezone.now(), attempt=None)
+    assert letter.schema_problem == ("$.order: '12' is not of type 'integer'" if is_checked else None)
+
+
+def test_message_in_an_envelope_is_checked_once_the_mapping_opens_it(stream: DeadLetterSource) -> None:
+    stream.place_kind = "data"
+    stream.save()
+    [letter] = collect(stream, build_message(b'{"error": "Timeout", "original": {"order": 1}}'))
+    assert letter.schema_problem == "$: 'order' is a required property"
+    DeadLetterSource.objects.filter(pk=stream.pk).update(original_message_field="$.original")
+    stream.letters.update(is_stale=True)
+    refreshing.refresh_all()
+    letter.refresh_from_db()
+    assert letter.schema_problem == ""
 
 
 def test_schema_problem_does_not_quote_a_masked_body(stream: DeadLetterSource) -> None:

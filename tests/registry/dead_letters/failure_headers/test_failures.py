@@ -1,6 +1,8 @@
 """The headers of every framework explain why a message failed, and invalid headers cause no errors."""
 
+from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 import pytest
@@ -261,6 +263,53 @@ def test_failures_are_grouped_by_class_and_message() -> None:
     assert compute_key("a.B", "", "Payment 1 failed") not in alike
     assert compute_key("", "rejected", "x") != compute_key("", "expired", "x")
     assert compute_key("", "order 1 is late", "") == compute_key("", "order 2 is late", "")
+
+
+def raise_for_field(fail: Callable[[str], object], name: str) -> failure_headers.Failure:
+    with pytest.raises((LookupError, AttributeError, TypeError)) as raised:
+        fail(name)
+    return failure_headers.Failure("", raised.typename, str(raised.value))
+
+
+@pytest.mark.parametrize(
+    "fail", [{}.__getitem__, partial(getattr, None), lambda name: normalize(**{name: ""})], ids=["key", "attr", "call"]
+)
+def test_pythons_errors_about_different_fields_are_different_causes(fail: Callable[[str], object]) -> None:
+    assert len({compute_group_key(raise_for_field(fail, name)) for name in ("price", "currency", "line2")}) == 3
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "KeyError: '{}'",
+        "Cannot read properties of undefined (reading '{}')",
+        "Cannot set properties of null (setting '{}')",
+        "'{}' is a required property",
+        '"{}" is required',
+        "The given key '{}' was not present in the dictionary.",
+        "Value cannot be null. (Parameter '{}')",
+        'Cannot invoke "String.length()" because "order.{}" is null',
+        'Undefined array key "{}"',
+        '[{{"code": "invalid_type", "path": [ "{}" ]}}]',
+    ],
+)
+@pytest.mark.parametrize("stack", ["", "Error: {}\n    at bill (/app/billing.js:3:9)"])
+def test_errors_about_different_fields_are_different_causes(template: str, stack: str) -> None:
+    messages = [template.format(name) for name in ("price", "unitPrice", "postal_code")]
+    failures = [failure_headers.Failure("", "Error", message, stack=stack.format(message)) for message in messages]
+    assert len(set(map(compute_group_key, failures))) == 3
+
+
+@pytest.mark.parametrize(
+    ("template", "values"),
+    [
+        ("'{}'", ("EUR", "SEK", "cust-4711", "user4712", "ann@example.com", "Ann Lee")),
+        ("User '{}' not found", ("ann", "ben")),
+        ("'{}' is not of type 'integer'", ("one", "two")),
+    ],
+)
+def test_errors_about_different_values_are_one_cause(template: str, values: tuple[str, ...]) -> None:
+    assert len({compute_key("KeyError", "", template.format(value)) for value in values}) == 1
 
 
 HOSTILE: dict[str, Headers] = {
