@@ -7,7 +7,7 @@ import amqp
 from amqp.serialization import dumps
 
 from . import amqp_tables
-from .base import AMQP_TYPES, AMQP_UNREAD, Headers, OutgoingMessage, Value
+from .base import AMQP_ID, AMQP_TYPES, AMQP_UNREAD, Headers, OutgoingMessage, Value
 
 PROPERTY = "amqp:"
 """The prefix of headers that hold the message's own properties, such as its correlation ID."""
@@ -16,8 +16,6 @@ PROPERTIES = (
     *("timestamp", "cluster_id"),
 )
 CONTENT_TYPE = "content-type"
-ID = f"{PROPERTY}message_id"
-"""Holds a message ID that the database can't store."""
 BROKER_HEADERS = frozenset({"x-death", "x-opt-deaths", "x-delivery-count", "x-acquired-count", "x-stream-offset"})
 PERSISTENT = 2
 
@@ -53,7 +51,7 @@ def read_headers(message: Any) -> tuple[Headers, Headers]:
         headers.append((CONTENT_TYPE, properties["content_type"]))
     extras = [(PROPERTY + name, properties[name]) for name in PROPERTIES if name in properties]
     if "\0" in properties.get("message_id", ""):
-        extras.append((ID, properties["message_id"]))
+        extras.append((AMQP_ID, properties["message_id"]))
     # A header with a recorded type is never taken for the property of the same name.
     for name in filter(_is_property_name, table):
         types.setdefault(name, "")
@@ -76,7 +74,7 @@ def build_message(message: OutgoingMessage) -> ExactMessage:
             table[name] = value
         elif name == CONTENT_TYPE:
             properties["content_type"] = str(value)
-        elif name == ID or name.removeprefix(PROPERTY) in PROPERTIES:
+        elif name == AMQP_ID or name.removeprefix(PROPERTY) in PROPERTIES:
             properties[name.removeprefix(PROPERTY)] = value
     if message.content_type:
         properties["content_type"] = message.content_type

@@ -19,6 +19,10 @@ ATTEMPT = "x-registry-attempt"
 """The only header that differs between two attempts to send the same message."""
 MESSAGE_ID = "message-id"
 """Carries the message ID, for brokers without message IDs or with IDs of their own."""
+SDK_ID = "message_id"
+"""Where the SDKs look for the ID on those brokers."""
+AMQP_ID = "amqp:message_id"
+"""Holds RabbitMQ's property, if the database can't store it or the message is known by another ID."""
 ELSEWHERE = "x-registry-elsewhere"
 """Says why the message itself is missing and only a notification of it was found. This header is displayed, and never
 sent.
@@ -440,6 +444,13 @@ def to_text(value: Value) -> str:
     if isinstance(value, bytes):
         return value.decode(errors="replace")
     return "" if value is None else str(value)
+
+
+def needs_id_header(message: OutgoingMessage, *names: str) -> bool:
+    """Whether MESSAGE_ID has to be added. `names` are the other headers in which this broker's messages have an ID."""
+    if message.message_id in ("", get_header(message.headers, SDK_ID)):
+        return False
+    return not get_header(message.headers, MESSAGE_ID, *names)
 
 
 def check_encodable(message: OutgoingMessage) -> str:

@@ -125,6 +125,8 @@ class Description:
     """What can't be known about a redrive. Its dialog says so beforehand."""
     assigns_message_ids: bool = False
     """Whether each send gets a new ID, which consumers don't know."""
+    has_id_property: bool = False
+    """Whether a message has its ID in a property, which isn't among its headers."""
     detects_replaced_log: bool = True
     has_management_api: bool = False
     """Whether places and their readers are listed by RabbitMQ's HTTP API, and not by the client."""

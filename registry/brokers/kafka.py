@@ -50,6 +50,7 @@ from .base import (
     Value,
     check_encodable,
     get_header,
+    needs_id_header,
     to_text,
 )
 from .kafka_login import build_connection_config
@@ -513,8 +514,9 @@ def _unwrap_fatal_error(error: BaseException) -> Any:
 def _encode_headers(message: OutgoingMessage) -> Any:
     """Return the headers in Kafka's format. Kafka has no message IDs, so the ID is only in the headers."""
     headers = [(name, _encode_header(value)) for name, value in message.headers if (name, value) != TOMBSTONE]
-    has_id_header = bool(get_header(message.headers, *ID_HEADERS)) or not message.message_id
-    return headers if has_id_header else [*headers, (MESSAGE_ID, message.message_id.encode())]
+    if needs_id_header(message, *ID_HEADERS):
+        headers.append((MESSAGE_ID, message.message_id.encode()))
+    return headers
 
 
 def _encode_header(value: Value) -> bytes | None:

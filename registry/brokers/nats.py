@@ -45,9 +45,9 @@ from .base import (
     get_header,
     to_text,
 )
+from .nats_description import NATS_ID
 from .receipts import SentMessage
 
-MESSAGE_ID = "Nats-Msg-Id"
 REGISTRY_HEADER_PREFIX = "nats:"
 """The prefix of headers that the registry adds to a message it found. Clients can't send such names."""
 NAME = re.compile(r"[!#$%&'*+\-.^_`|~0-9A-Za-z]+")
@@ -362,13 +362,13 @@ def _build_headers(message: OutgoingMessage) -> Headers:
     headers = tuple(header for header in message.headers if not header[0].startswith(REGISTRY_HEADER_PREFIX))
     if not message.message_id:
         return headers
-    return (*(header for header in headers if header[0] != MESSAGE_ID), (MESSAGE_ID, message.message_id))
+    return (*(header for header in headers if header[0] != NATS_ID), (NATS_ID, message.message_id))
 
 
 def _replace_id(headers: Headers, message: OutgoingMessage) -> Headers:
     """Each attempt at a dead letter gets the same new ID, so that the stream still stores it once."""
     new_id = f"{message.message_id}.retry-{message.deduplication_id}"
-    return tuple((name, new_id if name == MESSAGE_ID else value) for name, value in headers)
+    return tuple((name, new_id if name == NATS_ID else value) for name, value in headers)
 
 
 def _build_options(place: QueueAddress) -> Any:
@@ -420,7 +420,7 @@ def _convert_message(message: dict[str, Any]) -> BrokerMessage:
         position=str(message["seq"]),
         body=base64.b64decode(message.get("data") or b""),
         headers=(*headers, (f"{REGISTRY_HEADER_PREFIX}subject", message["subject"])),
-        message_id=get_header(headers, MESSAGE_ID),
+        message_id=get_header(headers, NATS_ID),
         placed_at=datetime.fromisoformat(message["time"]),
     )
 

@@ -8,12 +8,13 @@ from .description import AddressFormat, Description, Difference, FailureRecord, 
 
 COMMAND_PREFIXES = ("nats-", "nats:")
 """NATS interprets headers with these prefixes as commands: one of them empties a stream."""
+NATS_ID = "Nats-Msg-Id"
 MAX_ID_LENGTH = 500
 NOT_TEXT = re.compile("[\x00\ud800-\udfff\ufffd]")
 
 
 def _list_differences(resend: Resend) -> Iterator[Difference]:
-    message_id = get_header(resend.stored_headers, "Nats-Msg-Id")
+    message_id = get_header(resend.stored_headers, NATS_ID)
     if NOT_TEXT.search(message_id) or len(message_id) > MAX_ID_LENGTH:
         yield Difference(
             f"The header Nats-Msg-Id is changed, because it is not text of up to {MAX_ID_LENGTH} characters."

@@ -65,6 +65,7 @@ RABBITMQ = Description(
     " If the queue could drop a message that is put back, the registry reads none.",
     delivery_counting_kinds=(QUORUM,),
     blind_spot="RabbitMQ only counts a queue's messages, so one hung consumer among several may not be detected.",
+    has_id_property=True,
     has_management_api=True,
     has_routing_keys=True,
     keeps_sent_time=True,

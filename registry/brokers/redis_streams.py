@@ -38,6 +38,7 @@ from .base import (
     Value,
     check_encodable,
     get_header,
+    needs_id_header,
     to_text,
 )
 from .receipts import SentMessage
@@ -280,7 +281,7 @@ class RedisStreams(LogBroker, Broker):
         if REDIS_FIELDS in by_name:
             members = read_members(message.body)
             return [*members, *fields] if members else []
-        if message.message_id and not get_header(message.headers, MESSAGE_ID):
+        if needs_id_header(message):
             fields.append((MESSAGE_ID.encode(), message.message_id.encode()))
         return [(self.field.encode(), message.body), *fields]
 

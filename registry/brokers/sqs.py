@@ -42,6 +42,7 @@ from .base import (
     Value,
     check_encodable,
     get_header,
+    needs_id_header,
     to_text,
 )
 from .receipts import Receipt, RouteTrace, SentMessage
@@ -328,7 +329,7 @@ def _fit_registry_attributes(attributes: dict[str, Any], message: OutgoingMessag
     """Return the message's own attributes, and as many of the registry's as SQS has room for, the most useful first."""
     own_attributes = {name: attribute for name, attribute in attributes.items() if not name.startswith(REGISTRY_PREFIX)}
     extras = {ATTEMPT: attributes[ATTEMPT]} if ATTEMPT in attributes else {}
-    if message.message_id and not get_header(message.headers, *ID_HEADERS):
+    if needs_id_header(message, *ID_HEADERS):
         extras[MESSAGE_ID] = _build_attribute(message.message_id, "")
     extras |= {name: attribute for name, attribute in attributes.items() if name not in own_attributes}
     room = max(0, SQS_MAX_ATTRIBUTES - len(own_attributes))

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from urllib.parse import parse_qs, urlsplit
 
-from .base import MESSAGE_ID, SQS_MAX_ATTRIBUTES, SQS_PREFIXES, Mode, get_header
+from .base import MESSAGE_ID, SDK_ID, SQS_MAX_ATTRIBUTES, SQS_PREFIXES, Mode, get_header
 from .description import AWS_REGION, AddressFormat, Description, Difference, FailureRecord, Login, Option, Resend
 
 ID_HEADERS = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id", MESSAGE_ID)
@@ -28,7 +28,7 @@ def _list_differences(resend: Resend) -> Iterator[Difference]:
         yield Difference(
             "There is no room for the attribute x-registry-attempt: its consumer can't report the message as processed."
         )
-    if room < 2 and not get_header(resend.sent_headers, *ID_HEADERS):
+    if room < 2 and not get_header(resend.sent_headers, *ID_HEADERS, SDK_ID):
         yield Difference("There is no room for the attribute message-id, which carries the original ID.")
 
 

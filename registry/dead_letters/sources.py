@@ -11,7 +11,7 @@ from registry.access import permissions
 from registry.brokers import BROKERS
 from registry.dead_letters import causes
 from registry.dead_letters.collection import refreshing, rereading
-from registry.dead_letters.collection.parsing import ID
+from registry.dead_letters.collection.message_ids import EVENT_ID_HEADERS
 from registry.dead_letters.collection.reading_modes import describe_risk, list_modes
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.remasking import hide_newly_masked
@@ -359,7 +359,7 @@ def _validate_settings(
             f"names {overlap[0]}, which is masked",
             "Searchable values are stored unencrypted. Remove it from one of the lists.",
         )
-    if ids := [name for name in masked_names if any(map(Mask([name]).hides_header, ID))]:
+    if ids := [name for name in masked_names if any(map(Mask([name]).hides_header, EVENT_ID_HEADERS))]:
         validator.add_error(
             "masked", f"names {ids[0]}, which is the ID", "The ID identifies the message, so it can't be hidden."
         )

@@ -96,7 +96,7 @@ def _build_fields(event: Mapping[str, Any], cause: Mapping[str, Any], rng: rando
     body = text.replace("on_the_way", "onderweg – café").encode("cp1252") if "body" in cause else text.encode()
     return {
         "body": body,
-        "message-id": event["id"],
+        "message_id": event["id"],
         "content-type": "application/cloudevents+json",
         "traceparent": f"00-{rng.randbytes(16).hex()}-{rng.randbytes(8).hex()}-01",
     }

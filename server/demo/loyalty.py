@@ -65,7 +65,7 @@ class Loyalty:
 
 def read_orders(url: str, folder: Path, behavior: Behavior, integration: Integration) -> None:
     config, service = letters.load_config(), Loyalty(folder, behavior)
-    subscription = Subscription(config["topic"], id_from="header:message-id", is_ordered=True)
+    subscription = Subscription(config["topic"], is_ordered=True)
     consumer = integration.consumer(config["group"], [subscription])
     consumer.run_redis(url, service.connect, service.book_points, member=MEMBER)
 

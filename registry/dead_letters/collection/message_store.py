@@ -18,6 +18,7 @@ from registry.dead_letters.collection.deduplication import (
     find_possible_repeats,
 )
 from registry.dead_letters.collection.leases import SourceLease
+from registry.dead_letters.collection.message_ids import keep_id_property
 from registry.dead_letters.collection.own_messages import lock_own_attempts
 from registry.dead_letters.collection.redeliveries import match_redelivered, select_unsettled, store_delivery_counts
 from registry.dead_letters.content import conventions, payloads
@@ -86,7 +87,7 @@ def store(
     causes.assign_groups(source, [letter for letter, _ in letters])
     inserted_ids = _insert([letter for letter, _ in letters])
     new_pairs = [(letter, message) for letter, message in letters if letter.pk in inserted_ids]
-    payloads.store(source, new_pairs)
+    payloads.store(source, [(letter, keep_id_property(letter, message)) for letter, message in new_pairs])
     causes.add_to_counts([letter for letter, _ in new_pairs])
     locked_source.harvested += len(new_pairs)
     locked_source.lease_until = now + leases.LEASE
@@ -164,8 +165,7 @@ def _link_second_failures(
             _set_lineage(letter, returns.record_unchanged_return(attempt, at))
         else:
             _set_lineage(letter, returns.record_return_of(source, attempt, at))
-    if any(second_failures.may_be_unrecognized(letter, message) for letter, message in unlinked):
-        DeadLetterSource.objects.filter(pk=source.pk).update(unrecognized_at=at)
+    second_failures.record_unrecognized(source, unlinked, at)
 
 
 def _record_return(

@@ -6,7 +6,7 @@ from django.db.models import Q
 from django.db.models.functions import Coalesce
 
 from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, get_header
-from registry.dead_letters.collection import parsing
+from registry.dead_letters.collection import message_ids, parsing
 from registry.dead_letters.content import conventions
 from registry.dead_letters.content.masking import hash_key
 from registry.dead_letters.content.payloads import PlainPayload
@@ -135,8 +135,8 @@ def _is_what_was_sent(source: DeadLetterSource, message: BrokerMessage, attempt:
     if not attempt.wire_id:
         # It was sent without an ID, and the consumer's library may have added one.
         return True
-    message_id = parsing.get_message_id(source, message)
+    payload = PlainPayload(message.body, message.headers)
+    if own_ids := message_ids.list_ids(source, message, payload, parsing.parse_body(message.body).value):
+        return attempt.wire_id in own_ids
     sha256: str | None = attempt.sent_sha256  # type: ignore[attr-defined]
-    if attempt.wire_id in (message_id, conventions.read_id(source, PlainPayload(message.body, message.headers))):
-        return True
-    return not message_id and sha256 == compute_digest(message.body)
+    return sha256 == compute_digest(message.body)

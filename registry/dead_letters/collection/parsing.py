@@ -12,6 +12,7 @@ from typing import Any, Self
 from registry import brokers
 from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
 from registry.dead_letters import decoding, failure_headers
+from registry.dead_letters.collection import message_ids
 from registry.dead_letters.content import conventions, envelopes, expiries, flat_entries, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
@@ -40,7 +41,6 @@ MAX_ID_LENGTH = 500
 MAX_KEY_LENGTH = 300
 MAX_FACT_LENGTH = 300
 MAX_ATTEMPTS = 2**31 - 1
-ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
 TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
 TIME_COPYING_FAMILIES = frozenset({"Kafka Connect", "Kafka Streams"})
 """Libraries whose dead letters keep the original record's timestamp, which is not the time of the failure."""
@@ -178,7 +178,7 @@ def build_dead_letter(
         settings_version=source.settings_version,
         unsettled_count=message.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
         mark=message.mark if id_kind == DeadLetter.IdKind.WEAK else "",
-        **hide_id(source, _choose_wire_id(source, message, payload, body), mask),
+        **hide_id(source, find_id(source, message, payload, body) or f"{GENERATED_ID}{uuid.uuid4()}", mask),
         **columns,
     )
     letter.group = build_group(letter, payload, mask, cause)
@@ -323,20 +323,6 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask, cause: 
     )
 
 
-def get_message_id(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody | None = None) -> str:
-    """Return the ID the producer assigned.
-
-    SQS assigns its own IDs, which consumers don't know, so a redriven message carries the ID in a header.
-    """
-    task_id = get_header(message.headers, "task") and get_header(message.headers, "id")
-    event_id = (
-        get_header(message.headers, *ID) or task_id or _get_envelope_field(body or parse_body(message.body), "id")
-    )
-    if BROKERS[source.broker.kind].assigns_message_ids:
-        return event_id or get_header(message.headers, brokers.MESSAGE_ID)
-    return message.message_id or event_id
-
-
 def find_schema_problem(letter: DeadLetter, edited: PlainPayload) -> str | None:
     """Check an edit of this message: see `describe_schema_problem`."""
     design = TopicDesign.load(letter.source)
@@ -408,10 +394,10 @@ def _shorten_identity(identity: str) -> str:
     return f"{short_identity[:400]}#{hashlib.sha256(identity.encode(errors='surrogatepass')).hexdigest()}"
 
 
-def _choose_wire_id(source: DeadLetterSource, message: BrokerMessage, payload: PlainPayload, body: ParsedBody) -> str:
-    """A message is sent with this ID, so a convention must not replace one that it already has."""
-    producer_id = get_message_id(source, message, body) or conventions.read_id(source, payload) or message.message_id
-    return truncate(producer_id, MAX_ID_LENGTH) or f"{GENERATED_ID}{uuid.uuid4()}"
+def find_id(source: DeadLetterSource, message: BrokerMessage, payload: PlainPayload, body: ParsedBody) -> str:
+    """Return the ID by which consumers know the message, or else the one that SQS has assigned, or ""."""
+    own_ids = message_ids.list_ids(source, message, payload, body.value)
+    return truncate(own_ids[0] if own_ids else message.message_id, MAX_ID_LENGTH)
 
 
 def _get_event_type(headers: Headers, body: ParsedBody, failure: Failure) -> str:

@@ -31,6 +31,7 @@ MAX_RUN_S = 5
 GROUP_TEXTS = ("error_class", "reason", "message", "root_class", "example", "location", "consumer")
 GROUP_GUESSES = ("is_reason_guessed", "is_origin_guessed")
 MAX_MISSING_SCHEMAS = 200
+UNSENT_STATES = (DeadLetter.State.OPEN, DeadLetter.State.PARKED, DeadLetter.State.ARCHIVED, DeadLetter.State.QUEUED)
 NO_EXAMPLES = "jsonb_set(%(expressions)s, '{overtaken,examples}', '[]')"
 """Removes the example keys from a redrive plan."""
 
@@ -134,9 +135,7 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter], *, size: int | 
         return 0
     design = TopicDesign.load(source)
     stored_payloads = Payload.objects.in_bulk([letter.pk for letter in batch])
-    sent_ids = set(
-        source.letters.filter(pk__in=stored_payloads, redrive_attempts__isnull=False).values_list("pk", flat=True)
-    )
+    ids_to_replace = _list_replaceable_ids(source.letters.filter(pk__in=stored_payloads))
     new_groups: dict[DeadLetter, DeadLetterGroup] = {}
     has_new_keys = False
     old_letters = [copy(letter) for letter in batch]
@@ -149,8 +148,9 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter], *, size: int | 
             cause = parsing.read_cause(source, payload, mask)
             columns = _compute_columns(letter, original, payload, design, mask, cause)
             wire_id = payloads.decrypt_wire_id(letter, cipher=cipher)
-            if wire_id.startswith(GENERATED_ID) and letter.pk not in sent_ids and not letter.parent_id:
-                wire_id = truncate(conventions.read_id(source, payload), parsing.MAX_ID_LENGTH) or wire_id
+            if letter.pk in ids_to_replace:
+                message = BrokerMessage("", original.body, original.headers)
+                wire_id = parsing.find_id(source, message, payload, parsing.parse_decoded_body(payload)) or wire_id
             columns |= parsing.hide_id(source, wire_id, mask)
         else:
             columns = _hide_error(letter, mask)
@@ -172,6 +172,15 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter], *, size: int | 
     if source.is_being_reread:
         rereading.finish(source_id)
     return len(batch)
+
+
+def _list_replaceable_ids(letters: QuerySet[DeadLetter]) -> set[int]:
+    """Return the messages with a generated ID that no consumer has seen.
+
+    After a restore, only its state shows that a message was sent. An edit with another ID counts as a new event.
+    """
+    unsent = letters.filter(state__in=UNSENT_STATES, redrive_attempts=None, parent=None)
+    return set(unsent.filter(wire_id__startswith=GENERATED_ID, edits=None).values_list("pk", flat=True))
 
 
 def limit_size(letters: list[DeadLetter]) -> list[DeadLetter]:

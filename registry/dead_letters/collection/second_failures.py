@@ -2,9 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from datetime import timedelta
+from datetime import datetime, timedelta
 
-from django.db.models import Q
+from django.db.models import Q, Value
+from django.db.models.functions import Greatest
 
 from registry.brokers import BROKERS, BrokerMessage
 from registry.dead_letters.collection.parsing import TopicDesign
@@ -17,6 +18,8 @@ from registry.support.sealing import SourceCipher
 State = DeadLetter.State
 AWAITED = (State.PUBLISHING, State.PUBLISHED, State.UNCERTAIN)
 CLOCK_DIFFERENCE = timedelta(minutes=1)
+CLOCK_LAG = timedelta(seconds=2)
+"""How far a synchronized clock may be behind the registry's."""
 CHANGED_RETURN = "A different message with its attempt number has failed since, so it may have failed again."
 Collected = tuple[DeadLetter, BrokerMessage]
 
@@ -51,7 +54,19 @@ def match_attempts(
             results.record_doubt(RedriveItem.objects.filter(attempts=number, job__source=source), CHANGED_RETURN)
 
 
-def may_be_unrecognized(letter: DeadLetter, message: BrokerMessage) -> bool:
+def record_unrecognized(source: DeadLetterSource, collected: Sequence[Collected], at: datetime) -> None:
+    """Record when the last message failed that could be a redriven one. It can't be one that was sent later."""
+    has_own_times = not BROKERS[source.broker.kind].keeps_sent_time
+    failure_times = []
+    for letter, message in collected:
+        if _may_be_unrecognized(letter, message):
+            failure_times.append(min(at, letter.placed_at) if has_own_times and letter.placed_at else at)
+    if failure_times:
+        latest = Greatest("unrecognized_at", Value(min(at, max(failure_times) + CLOCK_LAG)))
+        DeadLetterSource.objects.filter(pk=source.pk).update(unrecognized_at=latest)
+
+
+def _may_be_unrecognized(letter: DeadLetter, message: BrokerMessage) -> bool:
     """Whether a new message could be a redriven one: it has no lasting ID, and may have lost its headers."""
     is_id_assigned = BROKERS[letter.source.broker.kind].assigns_message_ids and letter.wire_id == message.message_id
     if letter.parent or (letter.own_id and not is_id_assigned):

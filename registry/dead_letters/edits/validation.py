@@ -10,7 +10,8 @@ from typing import Any
 
 from registry.brokers import Headers, Value
 from registry.dead_letters import failure_headers
-from registry.dead_letters.collection.parsing import ID, TYPE
+from registry.dead_letters.collection.message_ids import EVENT_ID_HEADERS
+from registry.dead_letters.collection.parsing import TYPE
 from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
@@ -26,7 +27,7 @@ MAX_NUMBER_LENGTH = 25
 SOURCE = ("ce_source", "ce-source", "cloudevents:source", "cloudevents_source")
 LOCKED = frozenset(
     {
-        *ID,
+        *EVENT_ID_HEADERS,
         *TYPE,
         *SOURCE,
         "message-id",
@@ -228,7 +229,7 @@ def _convert_like(old_value: Value, text: str) -> Value:
 
 def set_event_id(event: DecodedPayload, wire_id: str) -> DecodedPayload:
     """Set the new ID in each place where the event contains its ID."""
-    id_headers = (*ID, "message-id", "message_id", "amqp:message_id")
+    id_headers = (*EVENT_ID_HEADERS, "message-id", "message_id", "amqp:message_id")
     headers = tuple((name, wire_id if name.lower() in id_headers else value) for name, value in event.headers)
     try:
         value = masking.parse_body(event.body)

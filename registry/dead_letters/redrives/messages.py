@@ -9,6 +9,7 @@ from copy import copy
 from dataclasses import replace
 
 from registry.brokers import ATTEMPT, BROKERS, ELSEWHERE, MESSAGE_ID, Headers, OutgoingMessage, get_header
+from registry.brokers.nats_description import MAX_ID_LENGTH, NATS_ID
 from registry.dead_letters import failure_headers
 from registry.dead_letters.content import conventions, envelopes, flat_entries, payloads, watermill_entries
 from registry.dead_letters.content.payloads import PlainPayload
@@ -21,6 +22,7 @@ from registry.dead_letters.origins import Destination, Origin, choose_destinatio
 from registry.dead_letters.redrives import addressees, skipped_envelopes
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, RedriveAttempt
 from registry.models.dead_letters.letters import GENERATED_ID
+from registry.services.validation import truncate
 from registry.support import exact_json
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
@@ -191,6 +193,9 @@ def choose_content(
     if wire_id == stored_id and _was_received_without_id(letter, original):
         # A generated ID would make one event several, and one taken from the body could make several events one.
         wire_id = ""
+    elif wire_id == stored_id and BROKERS[letter.source.broker.kind].has_subjects:
+        # NATS gets its own header back, also if the event has another ID.
+        wire_id = truncate(get_header(original.headers, NATS_ID), MAX_ID_LENGTH) or wire_id
     if edit is not None:
         edit.letter = letter
         return payloads.decrypt_edit(edit, original=original), wire_id
@@ -208,10 +213,10 @@ def _was_received_without_id(letter: DeadLetter, original: PlainPayload) -> bool
         return True
     if letter.id_kind in (DeadLetter.IdKind.MESSAGE_ID, DeadLetter.IdKind.ATTEMPT):
         return False
-    if BROKERS[letter.source.broker.kind].has_routing_keys and letter.id_kind == DeadLetter.IdKind.OFFSET:
+    if BROKERS[letter.source.broker.kind].has_id_property and letter.id_kind == DeadLetter.IdKind.OFFSET:
         # Of a message in RabbitMQ's stream, only `wire_id` has the property.
         return letter.wire_id.startswith(GENERATED_ID)
-    return not get_header(original.headers, MESSAGE_ID, "Nats-Msg-Id")
+    return not get_header(original.headers, MESSAGE_ID, NATS_ID)
 
 
 def build_original(

@@ -83,9 +83,10 @@ def record_doubt(items: QuerySet[RedriveItem], doubt: str) -> None:
 def doubt_unrecognizable(job: RedriveJob) -> None:
     """Only its body identifies a message without an ID, and a consumer may change the body when it fails."""
     is_followed = Q(attempts__claimed_at__lt=F("job__source__unrecognized_at"))
-    items = job.items.filter(IS_SENT, is_followed, letter__state=State.PUBLISHED, doubt="")
-    if not BROKERS[job.source.broker.kind].assigns_message_ids:
-        items = items.filter(letter__wire_id__startswith=GENERATED_ID)
+    has_no_id = Q(letter__wire_id__startswith=GENERATED_ID)
+    if BROKERS[job.source.broker.kind].assigns_message_ids:
+        has_no_id |= Q(letter__wire_id=F("letter__position"))
+    items = job.items.filter(IS_SENT, is_followed, has_no_id, letter__state=State.PUBLISHED, doubt="")
     record_doubt(items, UNRECOGNIZED_REASON)
 
 

@@ -9,6 +9,7 @@ from server.places import PROJECT
 from tests.sdk.consumers.ledger import CASES, list_handler_steps
 
 ANSWERS = json.loads((PROJECT / "sdk/contract/answers.json").read_text("utf-8"))
+IDS = json.loads((PROJECT / "sdk/contract/ids.json").read_text("utf-8"))
 TOPICS = CASES["topics"] | ANSWERS["topics"]
 COUNTERS = ("processed", "duplicates", "retried", "dead", "postponed")
 ANSWER_FIELDS = {"action", "reason", "delay_ms", "holds_others", "destination", "queue_arguments", "expiration"}
@@ -33,6 +34,13 @@ def build_message(options):
     if message["id_from"] is None:
         del message["id_from"]
     return message
+
+
+def build_id_case(case):
+    message = {name: part for name, part in case.items() if name != "id"} | {"id_from": None}
+    if case["id"] is None:
+        return {"steps": [{"message": message, "reason": "dead_letter", "error": "no ID"}], "counts": {"dead": 1}}
+    return {"steps": [{"message": message, "reason": "done", "stored_id": case["id"]}], "counts": {"processed": 1}}
 
 
 def check_answer(consumer, ledger, step):

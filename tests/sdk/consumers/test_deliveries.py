@@ -7,7 +7,7 @@ import pytest
 from sdk_contract.harness import Harness
 from sdk_contract.provider import Provider, Reply
 
-from tests.sdk.consumers.answers import ANSWERS, TOPICS, check_answer, check_reports, list_counts
+from tests.sdk.consumers.answers import ANSWERS, IDS, TOPICS, build_id_case, check_answer, check_reports, list_counts
 from tests.sdk.consumers.ledger import CASES, sign_topics, start
 from tests.sdk.consumers.programs import CONSUMERS
 
@@ -16,6 +16,8 @@ def list_cases():
     for name, case in (CASES["deliveries"] | ANSWERS["cases"]).items():
         for state in case.get("registries", ["current"]):
             yield pytest.param(case, state, id=f"{name}-{state}")
+    for name, case in IDS.items():
+        yield pytest.param(build_id_case(case), "current", id=f"the ID of {name}")
 
 
 @pytest.fixture(scope="module", params=CONSUMERS)

@@ -111,12 +111,12 @@ def test_failed_event_is_redriven_after_a_fix_and_reported_resolved(
     with run_service(live_server.url, token, tmp_path) as page:
         wait_until(lambda: streams.xlen(place), "what it held when it died was never looked at again")
         assert collecting.collect(source.pk) >= 1
-        letter = DeadLetter.objects.get(wire_id=belgian["message-id"])
+        letter = DeadLetter.objects.get(wire_id=belgian["message_id"])
         assert letter.error_class == "UnknownTenantException"
         loaded = next(own for own in demo.generate_letters(datetime.now(UTC)) if "no points table" in str(own.fields))
         streams.xadd(place, cast("Any", loaded.fields))
         collecting.collect(source.pk)
-        assert DeadLetter.objects.get(wire_id=loaded.fields["message-id"]).group == letter.group
+        assert DeadLetter.objects.get(wire_id=loaded.fields["message_id"]).group == letter.group
         assert (letter.attempts, letter.consumer) == (3, group)
         httpx.post(f"{page}/behave", data={"as": "well"})
         job = redriving.start_redrive(source, letter, by=oncall)
