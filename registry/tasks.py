@@ -71,6 +71,7 @@ def for_each(
     queue: str,
     budget_s: int,
     overlaps: bool = False,
+    is_urgent: bool = False,
 ) -> Step:
     """Return a step that starts a task with `work` for each destination.
 
@@ -85,20 +86,23 @@ def for_each(
         if overlaps:
             work_with_back_off()
         elif turns.run_alone(f"{name}:{destination}", work_with_back_off):
-            start(task, destination, queue=queue)
+            start(task, destination, queue=queue, is_urgent=is_urgent)
 
     task = _register(run, name, budget_s=budget_s, bind=True)
 
     def start_tasks() -> None:
         for destination in list_destinations():
-            start(task, destination, queue=queue)
+            start(task, destination, queue=queue, is_urgent=is_urgent)
 
     return start_tasks
 
 
-def start(task: Task, *arguments: Any, queue: str) -> None:
+def start(task: Task, *arguments: Any, queue: str, is_urgent: bool = False) -> None:
     headers = {queues.CALLS_SERVER: queue != queues.OWN}
-    task.apply_async(arguments, queue=queues.choose(queue), headers=headers, expires=STARTS_WITHIN_S)
+    chosen_queue = queues.choose(queue)
+    if is_urgent:
+        chosen_queue = queues.name_urgent(chosen_queue)
+    task.apply_async(arguments, queue=chosen_queue, headers=headers, expires=STARTS_WITHIN_S)
 
 
 def _register(function: Callable[..., None], name: str, *, budget_s: int, bind: bool = False) -> Any:
@@ -147,7 +151,7 @@ harvest = define(
 drive_redrives = define(
     "drive_redrives",
     sending.update_results,
-    for_each_broker(sending.list_due_brokers, sending.drive, name="drive", budget_s=240, overlaps=True),
+    for_each_broker(sending.list_due_brokers, sending.drive, name="drive", budget_s=240, overlaps=True, is_urgent=True),
 )
 count_depths = define(
     "count_depths", for_each_broker(connections.list_broker_ids, depths.count_depths, name="count_depth", budget_s=180)

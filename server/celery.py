@@ -8,7 +8,7 @@ from celery.signals import worker_before_create_process, worker_init, worker_pro
 
 from registry.services.background import queues
 from server import tracing
-from server.worker_steps import Heartbeat, StandIns
+from server.worker_steps import Heartbeat, Reserve, StandIns
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
 # Django's checks import all views, which tasks don't need. `migrate` runs the same checks.
@@ -17,7 +17,7 @@ os.environ.setdefault("CELERY_SKIP_CHECKS", "1")
 app = Celery("registry")
 app.config_from_object("django.conf:settings", namespace="CELERY")
 app.autodiscover_tasks()
-app.steps["worker"].update((Heartbeat, StandIns))
+app.steps["worker"].update((Heartbeat, Reserve, StandIns))
 
 
 @worker_init.connect  # type: ignore[untyped-decorator]

@@ -335,6 +335,8 @@ CELERY_TASK_ACKS_LATE = True
 CELERY_TASK_QUEUES = {
     name: {"exchange": name, "routing_key": name} for name in ("celery", "deliveries", "brokers", "requests")
 }
+# These two keep promised times, so long work must not hold them up (ADR 43).
+CELERY_TASK_ROUTES = {f"registry.tasks.{task}": {"queue": "celery.urgent"} for task in ("keep_time", "drive_redrives")}
 CELERY_WORKER_HIJACK_ROOT_LOGGER = False
 CELERY_WORKER_CONCURRENCY = env_int("WORKER_PROCESSES", default=4, minimum=1)
 # After Celery's default of 4 s, a machine that is short of processor time kills each new process and forks another.

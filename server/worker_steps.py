@@ -15,6 +15,10 @@ LATE_AFTER_S = 0.5
 """If two looks at the tasks are this far apart, the worker is short of processor time."""
 MAX_STAND_INS = 32
 UNNEEDED_AFTER_S = 30.0
+LONG_AFTER_S = 2.0
+"""Urgent tasks come every five seconds, and expire when the next one is due."""
+MAX_RESERVES = 3
+"""Urgent tasks can be long too. On a machine that is short of processor time, all are."""
 
 
 class RepeatedStep(bootsteps.StartStopStep):  # type: ignore[misc]
@@ -38,12 +42,54 @@ class Heartbeat(RepeatedStep):
 
     interval_s = 5.0
 
+    def create(self, worker: Any) -> None:
+        self.queue_names = _list_ordinary_queues(worker)
+
     def start(self, worker: Any) -> None:
         super().start(worker)
         self.run(worker)
 
     def run(self, worker: Any) -> None:
-        heartbeats.record(*map(heartbeats.name_queue, worker.app.amqp.queues.consume_from))
+        heartbeats.record(*map(heartbeats.name_queue, self.queue_names))
+
+
+class Reserve(RepeatedStep):
+    """While long tasks occupy all processes, adds one, and reads only the urgent queues so that it stays free."""
+
+    interval_s = 0.2
+    count = 0
+    is_holding_back = False
+
+    def create(self, worker: Any) -> None:
+        self.queue_names = _list_ordinary_queues(worker)
+        for name in self.queue_names:
+            urgent_queue = worker.app.amqp.queues[queues.name_urgent(name)]
+            worker.app.amqp.queues.select_add(urgent_queue)
+
+    def run(self, worker: Any) -> None:
+        is_connected = worker.consumer.blueprint.state == bootsteps.RUN and worker.consumer.task_consumer
+        if not is_connected or not _has_fixed_pool(worker):
+            return
+        long_count = sum(map(_is_long, state.active_requests))
+        if long_count >= worker.pool.num_processes and self.count < MAX_RESERVES:
+            self._hold_back(worker)
+            self.count += 1
+            _add_processes(worker, 1)
+        elif self.count and _can_remove_process(worker):
+            self.count -= 1
+            _remove_process(worker)
+        elif self.is_holding_back and not self.count:
+            self._resume(worker)
+
+    def _hold_back(self, worker: Any) -> None:
+        self.is_holding_back = True
+        for name in self.queue_names:
+            worker.consumer.cancel_task_queue(name)
+
+    def _resume(self, worker: Any) -> None:
+        for name in self.queue_names:
+            worker.consumer.add_task_queue(name)
+        self.is_holding_back = False
 
 
 class StandIns(RepeatedStep):
@@ -58,7 +104,7 @@ class StandIns(RepeatedStep):
     looked_at = 0.0
 
     def include_if(self, worker: Any) -> bool:
-        return hasattr(worker.pool_cls, "Pool") and not worker.autoscale
+        return _has_fixed_pool(worker)
 
     def run(self, worker: Any) -> None:
         is_late = time.monotonic() - self.looked_at > LATE_AFTER_S
@@ -68,22 +114,28 @@ class StandIns(RepeatedStep):
         if waiting_count >= self.count:
             self.needed_at = time.monotonic()
         if is_full and waiting_count > self.count and not is_late:
-            self._add(worker, waiting_count - self.count)
+            _add_processes(worker, waiting_count - self.count)
+            self.count = waiting_count
         elif time.monotonic() - self.needed_at > UNNEEDED_AFTER_S and _can_remove_process(worker):
-            self._remove_one(worker)
+            self.count -= 1
+            # The next one goes a second later, when this one has ended.
+            self.needed_at = time.monotonic() - UNNEEDED_AFTER_S + 1
+            _remove_process(worker)
 
-    def _add(self, worker: Any, count: int) -> None:
-        self.count += count
-        worker.pool.grow(count)
-        worker.pool.maintain_pool()
-        _update_prefetch(worker, count)
 
-    def _remove_one(self, worker: Any) -> None:
-        self.count -= 1
-        # The next one goes a second later, when this one has ended.
-        self.needed_at = time.monotonic() - UNNEEDED_AFTER_S + 1
-        worker.pool.shrink(1)
-        _update_prefetch(worker, -1)
+def _list_ordinary_queues(worker: Any) -> list[str]:
+    """Return the queues that the worker was started with."""
+    names = list(worker.app.amqp.queues.consume_from)
+    urgent_names = set(map(queues.name_urgent, names))
+    return [name for name in names if name not in urgent_names]
+
+
+def _has_fixed_pool(worker: Any) -> bool:
+    return hasattr(worker.pool_cls, "Pool") and not worker.autoscale
+
+
+def _is_long(request: Any) -> bool:
+    return bool(time.time() - request.time_start > LONG_AFTER_S)
 
 
 def _is_waiting(request: Any) -> bool:
@@ -104,11 +156,21 @@ def _is_asleep(pid: int) -> bool:
 
 
 def _can_remove_process(worker: Any) -> bool:
-    """A process looks idle until it confirms its task, so none is removed while a task is on its way."""
+    """Whether another process would still be free.
+
+    A process looks idle until it confirms its task, so none is removed while a task is on its way.
+    """
     active_count = len(state.active_requests)
-    return len(state.reserved_requests) == active_count and active_count < worker.pool.num_processes
+    return len(state.reserved_requests) == active_count and active_count + 1 < worker.pool.num_processes
 
 
-def _update_prefetch(worker: Any, change: int) -> None:
-    """Change how many tasks the worker reserves, in the same way as Celery's command pool_grow."""
-    worker.consumer._update_prefetch_count(change)
+def _add_processes(worker: Any, count: int) -> None:
+    """Also reserve more tasks, in the same way as Celery's command pool_grow."""
+    worker.pool.grow(count)
+    worker.pool.maintain_pool()
+    worker.consumer._update_prefetch_count(count)
+
+
+def _remove_process(worker: Any) -> None:
+    worker.pool.shrink(1)
+    worker.consumer._update_prefetch_count(-1)

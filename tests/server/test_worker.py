@@ -10,7 +10,7 @@ import redis
 from celery import Celery
 from kombu.exceptions import OperationalError
 
-from registry.services.background import queues
+from registry.services.background import heartbeats, queues
 from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from server.launching.processes import spawn, stop
@@ -47,9 +47,10 @@ def start(tmp_path, valkey_url):
     }
     with ExitStack() as stack:
 
-        def start_process(*arguments):
+        def start_process(*arguments, **variables):
             command = [sys.executable, "-m", *arguments]
-            process = spawn(command, log=tmp_path / "process.log", exit_signal=signal.SIGTERM, env=environment)
+            log = tmp_path / "process.log"
+            process = spawn(command, log=log, exit_signal=signal.SIGTERM, env=environment | variables)
             stack.callback(stop, process, by=signal.SIGTERM)
 
         yield start_process
@@ -73,10 +74,31 @@ def test_full_valkey_is_freed(valkey_url, send, start, name, max_left):
 def test_worker_forks_neither_for_a_slow_start_nor_for_a_task_that_computes(tmp_path, send, start):
     send("compute", queue=queues.BROKERS, headers={queues.CALLS_SERVER: True})
 
-    start("celery", "--app=tests.server.slow_tasks", "worker", "--without-mingle")
+    start("celery", "--app=tests.server.slow_tasks", "worker", "--without-mingle", START_S="5")
 
     wait_until((tmp_path / "computed").exists, "the task's end", 120)
     assert len(list(tmp_path.glob("process-*"))) == 1
+
+
+@pytest.mark.parametrize(("how", "options"), [("compute", []), ("sleep", ["--queues=celery"])])
+def test_long_work_leaves_a_process_to_the_clock(tmp_path, valkey_url, send, start, how, options):
+    def count_started():
+        return len(list(tmp_path.glob("started-*")))
+
+    for _ in range(4):
+        send("occupy", args=[how])
+    start("celery", "--app=tests.server.slow_tasks", "worker", "--without-mingle", *options)
+    try:
+        wait_until(count_started, "the long work's start", 120)
+        start(*PROCESSES["beat"])
+        with redis.Redis.from_url(valkey_url) as valkey:
+            for _ in range(2):
+                wait_until(lambda: any(valkey.scan_iter(f"*{heartbeats.TASKS}")), "the clock's task", 40)
+                valkey.delete(*valkey.scan_iter(f"*{heartbeats.TASKS}"))
+        assert (count_started(), len(list(tmp_path.glob("process-*")))) == (1, 2)
+    finally:
+        (tmp_path / "end").touch()
+    wait_until(lambda: count_started() == 4, "the other long work", 60)
 
 
 def test_valkey_that_refuses_writes_is_logged_once_and_beat_goes_on_afterwards(tmp_path, valkey_url, start):

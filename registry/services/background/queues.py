@@ -30,6 +30,11 @@ def choose(queue: str) -> str:
     return queue
 
 
+def name_urgent(queue: str) -> str:
+    """Return the queue for the urgent tasks of this one. A worker reads it even while long work holds up the others."""
+    return f"{queue}.urgent"
+
+
 def drop_oldest_tasks() -> None:
     """Keep the queues from filling Valkey, where tasks never expire. Their work stays in PostgreSQL."""
     prefix = settings.CELERY_BROKER_TRANSPORT_OPTIONS["global_keyprefix"]
@@ -37,7 +42,8 @@ def drop_oldest_tasks() -> None:
         with redis.Redis.from_url(settings.REDIS_URL, socket_connect_timeout=2, socket_timeout=2) as valkey:
             # A full Valkey accepts this command, but no transaction.
             for queue in settings.CELERY_TASK_QUEUES:
-                valkey.ltrim(f"{prefix}{queue}", 0, MAX_WAITING - 1)
+                for name in (queue, name_urgent(queue)):
+                    valkey.ltrim(f"{prefix}{name}", 0, MAX_WAITING - 1)
     except redis.RedisError:
         heartbeats.valkey_log.warning("old tasks were not dropped: Valkey does not answer")
 

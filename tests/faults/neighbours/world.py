@@ -162,7 +162,8 @@ class World:
         }
         # The worker only allows the sockets in its own state folder.
         (folder / "run").symlink_to(settings.BROKER_SOCKETS[0])
-        self.valkey.delete(*(f"registry:{queue}" for queue in settings.CELERY_TASK_QUEUES))
+        for queue in settings.CELERY_TASK_QUEUES:
+            self.valkey.delete(f"registry:{queue}", f"registry:{queues.name_urgent(queue)}")
         states.forget_caches()
         self.processes = {}
         for name in ("worker", "beat"):
