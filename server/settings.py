@@ -235,8 +235,13 @@ else:
         "OPTIONS": {"file_path": STATE_DIR / "mail"},
     }
 MAILERS = {"default": _mailer}
-# The registry can run without a mail server, and its own warning names the variable.
-SILENCED_SYSTEM_CHECKS = ["mail.E001"]
+SILENCED_SYSTEM_CHECKS = [
+    # The registry can run without a mail server, and its own warning names the variable.
+    "mail.E001",
+    # HSTS for subdomains and preloading would bind other hosts than the registry's, so an operator has to ask.
+    "security.W005",
+    "security.W021",
+]
 
 # --- the wire ----------------------------------------------------------------------------------------------------
 
@@ -329,6 +334,7 @@ REDRIVE_LEASE_SECONDS = env_int("REDRIVE_LEASE_SECONDS", default=60)
 """The time after which the messages of an unresponsive worker become uncertain."""
 
 CELERY_BROKER_URL = REDIS.celery
+CELERY_BROKER_USE_SSL = REDIS.celery_tls
 CELERY_TASK_IGNORE_RESULT = True
 CELERY_TASK_ACKS_LATE = True
 # A worker reads all queues in turns, unless it is started with --queues. registry/tasks.py has the time budgets.

@@ -199,3 +199,12 @@ def test_no_test_file_is_imported():
         for path, tree in iter_modules(folder):
             imported += [(path, name) for name in list_imports(path, tree) if ".test_" in f".{name}"]
     assert imported == []
+
+
+def test_one_function_makes_tls_contexts():
+    makers = []
+    for folder in ("registry", "console", "api", "server"):
+        for path in (PROJECT / folder).rglob("*.py"):
+            if "create_default_context" in path.read_text():
+                makers.append(path.relative_to(PROJECT).as_posix())
+    assert makers == ["registry/support/tls.py"]

@@ -9,6 +9,8 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any, NoReturn, Protocol
 
+from registry.support import tls
+
 from .receipts import TAKEN, Evidence, Receipt, RouteTrace, SentMessage
 
 Value = str | bytes | int | float | bool | datetime | None | list["Value"] | dict[str, "Value"]
@@ -126,9 +128,7 @@ class Tls:
     key_file: str | None = None
 
     def create_context(self) -> ssl.SSLContext:
-        context = ssl.create_default_context(cafile=self.authority_file)
-        # Python would refuse many private authorities that the other clients accept.
-        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        context = tls.create_context(authority_file=self.authority_file)
         if self.certificate_file:
             context.load_cert_chain(self.certificate_file, self.key_file, password="")
         return context

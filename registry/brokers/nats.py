@@ -377,7 +377,7 @@ def _build_options(place: QueueAddress) -> Any:
     no_reconnect = {"allow_reconnect": False, "max_reconnect_attempts": 1, "reconnect_time_wait": 0.05}
     return {
         "servers": urlunsplit((*parts[:2], "", "", "")),
-        "tls": None if place.tls == Tls() else place.tls.create_context(),
+        "tls": place.tls.create_context() if parts.scheme == "tls" or place.tls != Tls() else None,
         "tls_hostname": dict(parse_qsl(parts.query)).get("host"),
         "connect_timeout": TIMEOUT_S,
         "error_cb": _ignore,

@@ -13,6 +13,8 @@ from redis.exceptions import ClusterDownError, MovedError, OutOfMemoryError, Rea
 from redis.maint_notifications import MaintNotificationsConfig
 from redis.retry import Retry
 
+from registry.support.tls import STRICT_CHECKS
+
 from .base import (
     LOG_RECREATED,
     MAX_BYTES,
@@ -72,6 +74,8 @@ class RedisStreams(LogBroker, Broker):
             "ssl_ca_certs": tls.authority_file,
             "ssl_certfile": tls.certificate_file,
             "ssl_keyfile": tls.key_file,
+            # The client takes no context.
+            "ssl_exclude_verify_flags": [STRICT_CHECKS],
         }
         self.redis = redis.Redis.from_url(
             place.url,

@@ -14,6 +14,8 @@ from urllib.parse import unquote, urlsplit
 
 lazy import certifi
 
+from registry.support import tls
+
 MAX_PROXY_ANSWER_SIZE = 16_000
 
 
@@ -87,7 +89,7 @@ class Routes:
 
     def create_tls_context(self) -> ssl.SSLContext:
         """Trust the system's authorities, Mozilla's and the operator's."""
-        context = ssl.create_default_context()
+        context = tls.create_context()
         context.load_verify_locations(certifi.where(), cadata=self.authorities or None)
         return context
 

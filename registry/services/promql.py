@@ -18,7 +18,7 @@ from registry.models import TelemetryServer
 from registry.models.monitoring.telemetry import ConnectedServer
 from registry.outgoing import outgoing_http, outgoing_routes
 from registry.services.background import back_off
-from registry.support import sealing
+from registry.support import sealing, tls
 from registry.telemetry.readings import Series
 
 QUERY_TIMEOUT_S = 20.0
@@ -208,7 +208,4 @@ def _create_tls_context(server: ConnectedServer) -> ssl.SSLContext | None:
         return None
     if not server.authority:
         return outgoing_routes.current.create_tls_context()
-    context = ssl.create_default_context(cadata=server.authority)
-    # Python would refuse many private authorities that other clients accept.
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    return context
+    return tls.create_context(authorities=server.authority)

@@ -1,10 +1,14 @@
 """Parses the URLs of the database, Redis and the mail server."""
 
 import re
+import ssl
 from dataclasses import dataclass
 from typing import Any
-from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
+from urllib.parse import SplitResult, parse_qsl, unquote, urlencode, urlsplit
 
+lazy from kombu.utils.url import parse_url
+
+from registry.support.tls import STRICT_CHECKS
 from server.config.credentials import encode_credentials
 from server.config.environment import BadEnvironment
 
@@ -58,6 +62,7 @@ class RedisAddress:
 
     client: str
     celery: str
+    celery_tls: dict[str, Any] | None = None
 
 
 def parse_redis_url(url: str) -> RedisAddress:
@@ -66,9 +71,8 @@ def parse_redis_url(url: str) -> RedisAddress:
     parts = _split(url, "REDIS_URL")
     if parts.scheme in {"redis", "rediss"} and parts.hostname:
         _parse_port(parts.netloc, "REDIS_URL")
-        if parts.scheme == "rediss" and "ssl_cert_reqs" not in dict(parse_qsl(parts.query)):
-            # By default, Celery would accept any certificate.
-            return RedisAddress(client=url, celery=f"{url}{'&' if parts.query else '?'}ssl_cert_reqs=required")
+        if parts.scheme == "rediss":
+            return _parse_secured_redis_url(url)
         return RedisAddress(client=url, celery=url)
     if parts.scheme in {"unix", "redis+socket"} and parts.path not in {"", "/"}:
         query = dict(parse_qsl(parts.query))
@@ -79,6 +83,24 @@ def parse_redis_url(url: str) -> RedisAddress:
             celery=f"redis+socket://{socket_path}?virtual_host={db_number}",
         )
     raise BadEnvironment("REDIS_URL must look like redis://host:6379/0 or unix:///path/to/socket")
+
+
+def _parse_secured_redis_url(url: str) -> RedisAddress:
+    """Neither client takes a context, so both are told which checks to leave out.
+
+    Celery can't read that from a URL, and ignores its setting for TLS if the URL has any option for TLS.
+    """
+    address, _, query = url.partition("?")
+    options = dict(parse_qsl(query))
+    client_options = {"ssl_exclude_verify_flags": STRICT_CHECKS.name} | options
+    other_options = {name: text for name, text in options.items() if not name.startswith("ssl_")}
+    # By default, Celery would accept any certificate.
+    celery_tls = {"ssl_cert_reqs": ssl.CERT_REQUIRED} | parse_url(url).get("ssl", {})
+    return RedisAddress(
+        client=f"{address}?{urlencode(client_options)}",
+        celery=f"{address}?{urlencode(other_options)}".removesuffix("?"),
+        celery_tls=celery_tls | {"ssl_exclude_verify_flags": [STRICT_CHECKS]},
+    )
 
 
 def parse_mail_url(url: str) -> dict[str, Any]:

@@ -45,7 +45,7 @@ def build_files(plan: Plan) -> list[File]:
 
 def _build_settings(plan: Plan, database_url: str) -> str:
     defaults = {name: secrets.token_hex(32) for name in (*KEYS, "METRICS_TOKEN")}
-    defaults |= {"BEHIND_PROXY": "1", "HSTS_SUBDOMAINS": "1", "HSTS_PRELOAD": "1"}
+    defaults["BEHIND_PROXY"] = "1"
     machine_settings = {
         "MODE": "production",
         "STATE_DIR": str(plan.locate(STATE_FOLDER)),

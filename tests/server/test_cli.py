@@ -26,8 +26,6 @@ ALLOWED_HOSTS=registry.example
 PUBLIC_URL=https://registry.example
 EMAIL_URL=smtp://mail.example
 BEHIND_PROXY=1
-HSTS_SUBDOMAINS=1
-HSTS_PRELOAD=1
 OIDC_GROUPS='{{
   "engineering": []
 }}'

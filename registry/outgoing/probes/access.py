@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing import outgoing_http, outgoing_routes
 from registry.outgoing.outgoing_http import Network, RequestError, resolve_allowed_address
+from registry.support import tls
 
 PORTS = {"http": 80, "https": 443, "amqp": 5672, "amqps": 5671, "sftp": 22, "ftp": 21, "ftps": 21}
 REFUSING_STATUSES = (401, 403)
@@ -72,7 +73,7 @@ class Access:
 
     def create_tls_context(self) -> ssl.SSLContext:
         if self.authorities:
-            context = ssl.create_default_context(cafile=self.authorities)
+            context = tls.create_context(authority_file=self.authorities)
         else:
             context = outgoing_routes.current.create_tls_context()
         if self.certificate:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from registry.models.monitoring.telemetry import ConnectedServer
 from registry.outgoing import outgoing_http
 from registry.services.validation import Validator
-from registry.support import sealing
+from registry.support import sealing, tls
 
 _HEADER_NAME = re.compile(r"(?!(?:authorization|host|content-.*|transfer-encoding)$)[a-z0-9-]+", re.IGNORECASE)
 
@@ -63,7 +63,7 @@ def _check_authority(validator: Validator, pem: str) -> None:
     if not pem:
         return
     try:
-        ssl.create_default_context(cadata=pem)
+        tls.create_context(authorities=pem)
     except ssl.SSLError, TypeError, ValueError:
         validator.add_error("authority", "is not a certificate", "Paste it, starting with -----BEGIN CERTIFICATE-----.")
     if "PRIVATE KEY" in pem:

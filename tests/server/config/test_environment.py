@@ -1,10 +1,8 @@
 """Environment variables: their meaning, and the messages about invalid values."""
 
-import ssl
 from pathlib import Path
 
 import pytest
-from kombu.connection import Connection
 
 from server.config.connection_urls import RedisAddress, parse_database_url, parse_mail_url, parse_redis_url
 from server.config.environment import (
@@ -92,9 +90,6 @@ def test_invalid_database_url_is_refused_without_revealing_it(url: str) -> None:
     ("url", "client", "celery"),
     [
         ("redis://:word@cache.example:6379/2",) * 3,
-        ("rediss://cache.example/2",) * 2 + ("rediss://cache.example/2?ssl_cert_reqs=required",),
-        ("rediss://h/2?ssl_ca_certs=/ca",) * 2 + ("rediss://h/2?ssl_ca_certs=/ca&ssl_cert_reqs=required",),
-        ("rediss://h/2?ssl_cert_reqs=none",) * 3,
         ("unix:///run/v.sock", "unix:///run/v.sock?db=0", "redis+socket:///run/v.sock?virtual_host=0"),
         ("unix:///run/v.sock?db=3", "unix:///run/v.sock?db=3", "redis+socket:///run/v.sock?virtual_host=3"),
         ("redis+socket:///v.sock?virtual_host=1", "unix:///v.sock?db=1", "redis+socket:///v.sock?virtual_host=1"),
@@ -102,12 +97,6 @@ def test_invalid_database_url_is_refused_without_revealing_it(url: str) -> None:
 )
 def test_redis_url_is_converted_for_each_client(url: str, client: str, celery: str) -> None:
     assert parse_redis_url(url) == RedisAddress(client=client, celery=celery)
-
-
-def test_celery_checks_the_certificate_of_an_encrypted_cache() -> None:
-    """By default, Celery would accept any certificate."""
-    with Connection(parse_redis_url("rediss://cache.example:6379/2").celery) as celery:
-        assert celery.ssl["ssl_cert_reqs"] == ssl.CERT_REQUIRED
 
 
 @pytest.mark.parametrize("url", ["", "valkey", "unix://", "redis://", "redis://host:no/0"])

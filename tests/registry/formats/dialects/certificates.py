@@ -55,12 +55,9 @@ def _sign_certificate(
         .not_valid_before(now - datetime.timedelta(hours=1))
         .not_valid_after(now + datetime.timedelta(hours=1))
         .add_extension(x509.BasicConstraints(ca=is_authority, path_length=None), critical=True)
-        # Python requires these extensions.
+        # Like `openssl req -x509`, it leaves out `keyUsage`, which only Python's strict checks ask for.
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
         .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer_key.public_key()), critical=False)
-        .add_extension(
-            x509.KeyUsage(True, False, False, False, False, is_authority, False, False, False), critical=True
-        )
     )
     if not is_authority:
         builder = builder.add_extension(x509.SubjectAlternativeName([_build_alternative_name(subject)]), critical=False)
