@@ -102,7 +102,7 @@ def _list_node_steps(lines: Lines) -> list[Step]:
 def _describe_topic(name: str, subscription: Subscription) -> dict[str, object]:
     return {
         "name": _quote(name),
-        "id_from": "message_id" if name in subscription.topics_without_envelope else "cloudevents",
+        "lacks_envelope": name in subscription.topics_without_envelope,
         "is_ordered": name in subscription.ordered_topics,
     }
 

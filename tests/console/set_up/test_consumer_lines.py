@@ -97,18 +97,18 @@ def test_a_group_has_lines_for_each_of_its_brokers(catalog, ann):
 @pytest.mark.parametrize(
     ("envelopes", "id_from"),
     [
-        (["cloudevents", "cloudevents"], "cloudevents"),
-        (["cloudevents", None], "message_id"),
-        (["none"], "message_id"),
-        ([], "message_id"),
+        (["cloudevents", "cloudevents"], []),
+        (["cloudevents", None], ["message_id"]),
+        (["none"], ["message_id"]),
+        ([], ["message_id"]),
     ],
 )
-def test_the_lines_only_read_the_id_of_a_cloudevent_if_the_record_says_so(catalog, ann, envelopes, id_from):
+def test_the_lines_only_say_where_the_id_is_if_an_event_has_no_envelope(catalog, ann, envelopes, id_from):
     events = [{"name": f"e{index}", "topic": TOPIC, "envelope": envelope} for index, envelope in enumerate(envelopes)]
     integrations.create(name="Events", slug="events", document=build_consumer_document() | {"events": events}, by=ann)
     page = read_page(sign_in(ann), f"?group={GROUP}&kind=kafka")
-    assert [re.findall(r"id_?[fF]rom\W+(\w+)", program) for program in list_programs(page)] == [[id_from]] * 4
-    assert ("the message's position is its ID" in page.get_text()) == (id_from == "message_id")
+    assert [re.findall(r"id_?[fF]rom\W+(\w+)", program) for program in list_programs(page)] == [id_from] * 4
+    assert ("the message's position is its ID" in page.get_text()) == bool(id_from)
 
 
 def test_a_record_with_calls_and_topics_offers_both(catalog, ann):

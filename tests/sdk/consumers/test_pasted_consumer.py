@@ -85,7 +85,8 @@ def topic(kind, broker_url):
         queues.declare(name)
         queues.declare(f"{name}.dead")
         for event_id in ("bad", "first", "first", None, "last"):
-            queues.publish(name, json.dumps({"id": event_id, "source": "/shop"}) if event_id else "<order>", {})
+            event = {"specversion": "1.0", "id": event_id, "source": "/shop"}
+            queues.publish(name, json.dumps(event) if event_id else "<order>", {})
     return name
 
 

@@ -17,11 +17,6 @@ def rename_queues(code, prefix):
     return re.sub(r'[qQ]ueues?\W+"(?=orders)', rf"\g<0>{prefix}", code)
 
 
-def remove_id_from(blocks):
-    for name, code in blocks.items():
-        blocks[name] = re.sub(r', id_from="\w+"|\.idFrom\("\w+"\)|, idFrom: "\w+"', "", code)
-
-
 def mark_group_as_new(blocks):
     for name, old, new in (
         ("python-consumer", "    ])\n", "    ], is_new_group=True)\n"),

@@ -13,6 +13,7 @@ from tests.sdk.pasted_consumers import editing
 from tests.sdk.pasted_consumers.services import wait_for
 from tests.sdk.pasted_consumers.stories import build_events, sign_delays
 
+STORED_IDS = "SELECT DISTINCT event_id FROM processed_events WHERE event_id <> 'deduplication-window'"
 FILLER = "filler"
 """Begins the names of events that only keep a consumer busy, and are left out of its effects."""
 
@@ -62,10 +63,8 @@ class Story:
     def renew_queue(self):
         self.broker.renew_queue(self.service.group)
 
-    def start(self, states_id_from=True, is_new_group=False, client=None, node_client=None, **options):
+    def start(self, is_new_group=False, client=None, node_client=None, **options):
         edits: list[Callable[..., None]] = [partial(editing.add_client_settings, client or {}, node_client or {})]
-        if not states_id_from:
-            edits.append(editing.remove_id_from)
         if is_new_group:
             edits.append(editing.mark_group_as_new)
         self.service.paste(edits=edits, added_topics=self.added_topics, **options)
@@ -90,7 +89,7 @@ class Story:
         """Wait for each value in turn, and then see that none has changed meanwhile."""
         readers = {
             "effects": self.list_effects,
-            "stored_ids": partial(self.service.execute, "SELECT DISTINCT event_id FROM processed_events"),
+            "stored_ids": partial(self.service.execute, STORED_IDS),
             "failures": self.service.count_failures,
             "dead_letters": lambda: len(self.broker.read_dead_letters()),
             "dead_headers": lambda: {name: self.get_dead_header(name) for name in expected["dead_headers"]},
