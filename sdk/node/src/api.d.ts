@@ -402,6 +402,6 @@ export interface Consumer {
     message: Message,
     handler: (client: Client) => unknown,
   ): Promise<Answer>;
-  /** Deletes the IDs that are older than the group's longest window, or none while a window is unknown. */
+  /** Deletes the IDs that are older than the group's longest window in any process, or none while one is unknown. */
   forget(database: PgPool | PgClient): Promise<number>;
 }

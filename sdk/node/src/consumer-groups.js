@@ -14,16 +14,15 @@ class ConsumerGroups {
     this.#subscriptions.set(`${table} ${group}`, subscriptions);
   }
 
-  /** Returns 0 if the window of any topic is unknown. @param {string} table @param {string} group */
-  async findLongestWindowMs(table, group) {
-    let longestMs = 0;
-    for (const { integration, topic } of this.#subscriptions.get(`${table} ${group}`)?.values() ?? []) {
+  /** Returns the window of each topic, which is 0 if it is unknown. @param {string} table @param {string} group */
+  async listWindowsMs(table, group) {
+    /** @type {Map<string, number>} */
+    const windowsMs = new Map();
+    for (const [name, { integration, topic }] of this.#subscriptions.get(`${table} ${group}`) ?? []) {
       await integration.waitForStart();
-      const windowMs = integration.findTopic(topic)?.deduplicationWindowMs;
-      if (!windowMs) return 0;
-      longestMs = Math.max(longestMs, windowMs);
+      windowsMs.set(name, integration.findTopic(topic)?.deduplicationWindowMs ?? 0);
     }
-    return longestMs;
+    return windowsMs;
   }
 }
 

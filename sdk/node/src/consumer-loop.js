@@ -53,14 +53,19 @@ class ConsumerLoop {
     this.stopSignal = stopSignal;
   }
 
-  /** Runs each listener again and again, until the stop. @param {(() => Promise<void>)[]} listeners */
-  async run(listeners) {
+  /**
+   * Runs each listener again and again, until the stop.
+   * @param {(() => Promise<void>)[]} listeners @param {() => Promise<void>} stateWindows
+   */
+  async run(listeners, stateWindows) {
     if (this.stopSignal.aborted) return;
     // Without a listener, the loss of an idle connection would end the process.
     const logLoss = (/** @type {unknown} */ error) => this.warn("a database connection was lost", error);
     this.#pool.on("error", logLoss);
     const timer = setInterval(() => this.#forget(), FORGET_EVERY_MS);
-    this.#createTableOnce();
+    this.#createTableOnce()
+      .then(() => this.#tableCreation && !this.stopSignal.aborted && stateWindows())
+      .catch((error) => this.warn("the deduplication windows couldn't be stored yet", error));
     try {
       await Promise.all(listeners.map((listen) => this.#keepListening(listen)));
     } finally {

@@ -57,14 +57,15 @@ class Consumer {
   async runRabbitMQ(connect, pool, handler) {
     if (typeof connect !== "function") throw new TypeError("pass a function that calls connect of the package amqplib");
     const loop = this.#createLoop(pool, handler);
-    await loop.run(this.#subscriptions.map((subscription) => () => listenToRabbitMQ(loop, connect, subscription)));
+    const listeners = this.#subscriptions.map((subscription) => () => listenToRabbitMQ(loop, connect, subscription));
+    await loop.run(listeners, () => this.#stateWindows(pool));
   }
 
   /** @param {unknown} kafka @param {object} options @param {LoopPool} pool @param {LoopHandler<any>} handler */
   async runKafka(kafka, options, pool, handler) {
     const loop = this.#createLoop(pool, handler);
     const reader = new KafkaReader(loop, kafka, options, this.#subscriptions, this.#isNewGroup);
-    await loop.run([() => reader.listen()]).finally(() => reader.closeProducer());
+    await loop.run([() => reader.listen()], () => this.#stateWindows(pool)).finally(() => reader.closeProducer());
   }
 
   stop() {
@@ -101,12 +102,20 @@ class Consumer {
 
   /** @param {PgPool | PgClient} database */
   async forget(database) {
-    const windowMs = await this.#groups.findLongestWindowMs(this.#table.name, this.#group);
-    if (!windowMs) return 0;
+    await this.#stateWindows(database);
     return runInTransaction(database, async (transaction) => {
-      const rowCount = await this.#table.deleteOlder(transaction.client, windowMs, this.#group);
+      const rowCount = await this.#table.deleteUnneeded(transaction.client, this.#group);
       await transaction.commit();
       return rowCount;
+    });
+  }
+
+  /** @param {PgPool | PgClient} database */
+  async #stateWindows(database) {
+    const windowsMs = await this.#groups.listWindowsMs(this.#table.name, this.#group);
+    await runInTransaction(database, async (transaction) => {
+      await this.#table.stateWindows(transaction.client, windowsMs, this.#group);
+      await transaction.commit();
     });
   }
 

@@ -10,7 +10,9 @@ const connectionString = process.env.CONTRACT_DATABASE_URL;
 assert.ok(connectionString, "set CONTRACT_DATABASE_URL");
 const pool = new pg.Pool({ connectionString, options: "-c search_path=node_loops" });
 const orders = { deduplication_window: "PT1H", retry: { max_retries: 1, delays_ms: [60_000] }, ordering: "strict" };
-const countEvents = async () => (await pool.query("SELECT DISTINCT event_id FROM processed_events")).rowCount;
+const countEvents = async () =>
+  (await pool.query("SELECT DISTINCT event_id FROM processed_events WHERE event_id <> 'deduplication-window'"))
+    .rowCount;
 const hasTable = async () => (await pool.query("SELECT to_regclass('processed_events') AS name")).rows[0].name !== null;
 const succeed = () => {};
 

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import integration_registry
 import pytest
 from integration_registry import Message, OfflineRegistry, Subscription, schema
-from integration_registry.loops import running
+from integration_registry.loops import renamed_groups, running
 
 
 @pytest.fixture
@@ -48,6 +48,21 @@ def test_a_loop_creates_its_table_and_forgets_old_ids(consumer, connect, monkeyp
 
     consumer._run([SimpleNamespace(listen=listen)], connect, ignore)
     assert reasons == ["done", "duplicate", "forgotten"]
+
+
+def test_a_loop_keeps_its_ids_from_other_processes_from_its_start(consumer, connect):
+    settings = {"site": {"topics": {"clicks": {"deduplication_window": "PT1M"}}}}
+    colleague = OfflineRegistry(settings).integration("site").consumer("billing", ["clicks"])
+
+    def listen(loop):
+        loop.ask(Message("orders", {}, message_id="1"))
+        consumer.stop()
+
+    consumer._run([SimpleNamespace(listen=listen)], connect, ignore)
+    with closing(connect()) as database:
+        with database:
+            database.execute("UPDATE processed_events SET processed_at = datetime(processed_at, '-30 minutes')")
+        assert colleague.forget(database) == 0
 
 
 def test_a_database_that_cannot_be_opened_is_an_outage(consumer, tmp_path):
@@ -116,9 +131,7 @@ def test_a_kafka_loop_can_be_stopped_while_it_waits_for_the_offsets(consumer, co
 
 
 def test_a_group_is_checked_once_its_database_answers(tmp_path, monkeypatch):
-    kafka_groups = pytest.importorskip("integration_registry.loops.kafka_groups")
-    monkeypatch.setattr(kafka_groups, "PAUSE_S", 0)
-    monkeypatch.setattr(kafka_groups, "_find_unread_topic", lambda *_: "orders")
+    monkeypatch.setattr(renamed_groups, "PAUSE_S", 0)
     shop = OfflineRegistry({"shop": {}}).integration("shop")
     obstacles: list[str | None] = []
 
@@ -129,7 +142,7 @@ def test_a_group_is_checked_once_its_database_answers(tmp_path, monkeypatch):
 
     def listen(loop):
         listening_threads.append(threading.current_thread())
-        kafka_groups.check_group(loop, SimpleNamespace(poll=id), "workers", ["orders"])
+        renamed_groups.refuse_renamed_group(loop, "workers", "orders", "copy its offsets")
 
     listening_threads: list[threading.Thread] = []
     with closing(sqlite3.connect(tmp_path / "shop")) as database:

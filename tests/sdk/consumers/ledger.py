@@ -8,6 +8,7 @@ from sdk_contract.registry import INTEGRATION, TOKEN
 from server.places import PROJECT
 
 CASES = json.loads((PROJECT / "sdk/contract/messages.json").read_text("utf-8"))
+EVENT_IDS = "SELECT event_id FROM processed_events WHERE event_id <> 'deduplication-window'"
 TABLES = """
 DROP SCHEMA public CASCADE;
 CREATE SCHEMA public;
@@ -41,13 +42,18 @@ class Ledger:
         return self.execute("SELECT count(*) FROM effects WHERE event = %s", [event]).fetchone()[0]
 
     def list_ids(self):
-        return [event_id for (event_id,) in self.execute("SELECT event_id FROM processed_events")]
+        return [event_id for (event_id,) in self.execute(EVENT_IDS)]
 
     def count_open_transactions(self):
         return self.execute("SELECT count(*) FROM pg_stat_activity WHERE state LIKE 'idle in%'").fetchone()[0]
 
     def age_ids(self, interval):
         self.execute("UPDATE processed_events SET processed_at = processed_at - %s::interval", [interval])
+
+    def lapse_windows(self):
+        """As if no process had stated its windows for years."""
+        earlier_name = r"regexp_replace(consumer_group, ':00\d(\d{9}):', ':000\1:')"
+        self.execute(f"UPDATE processed_events SET consumer_group = {earlier_name}")
 
 
 def list_handler_steps(event, handler):

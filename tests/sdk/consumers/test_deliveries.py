@@ -63,3 +63,37 @@ def test_answers(consumer, registry, ledger, providers, case, state):
         assert list_counts(registry) == []
     assert count_calls(providers) == call_count
     assert "order-4711" not in json.dumps(registry.reports)
+
+
+@pytest.fixture(scope="module")
+def colleague():
+    """Another process of the same group, which for Java and Node.js is also in another language."""
+    with closing(Harness(CONSUMERS["psycopg"]())) as harness:
+        yield harness
+
+
+@pytest.mark.long("sdks")
+@pytest.mark.parametrize("is_keeping", [True, False])
+@pytest.mark.parametrize(("topic", "after_window"), [("orders", "done"), ("notes", "duplicate")])
+def test_processes_of_a_group_keep_each_others_ids(
+    consumer, colleague, registry, ledger, is_keeping, topic, after_window
+):
+    """The window of clicks is an hour, that of orders 30 days, and notes have none."""
+    keeper, cleaner = (consumer, colleague) if is_keeping else (colleague, consumer)
+    sign_topics(registry, TOPICS)
+    start(keeper, registry, ledger, [topic])
+    start(cleaner, registry, ledger, ["clicks"])
+    keeper.query("forget")
+    check_answer(keeper, ledger, {"message": {"topic": topic}, "reason": "done"})
+    for age, reason in (("29 days", "duplicate"), ("2 days", after_window)):
+        ledger.age_ids(age)
+        keeper.query("forget")
+        cleaner.query("forget")
+        check_answer(keeper, ledger, {"message": {"topic": topic}, "reason": reason})
+
+    keeper.query("stop")
+    ledger.age_ids("2 hours")
+    ledger.lapse_windows()
+    cleaner.query("forget")
+    assert ledger.list_ids() == []
+    cleaner.query("stop")

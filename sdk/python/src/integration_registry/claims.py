@@ -5,12 +5,15 @@ Here, the second waits at the unique key, and only runs the effect if the first 
 
 An event gets a second row, whose `consumer_group` names the group and the source. An ID without any such
 row was stored without a source by an older SDK, and counts for every source.
-All SDKs use these rows in the same way.
+
+A group's processes may read different topics, with different windows. So each topic has a reserved row, whose time is
+that of the oldest ID that it needs. Its `consumer_group` names the group, the second when the row lapses, and the
+topic. All SDKs use these rows in the same way.
 """
 
 import hashlib
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 from typing import Any
@@ -35,6 +38,16 @@ _WITHDRAWAL = (
     "(SELECT 1 FROM {table} WHERE event_id = ? AND consumer_group <> ? AND consumer_group LIKE ?)"
 )
 """Deletes the source's row again, unless it was another source that stored the ID."""
+_DELETION = (
+    "DELETE FROM {table} WHERE processed_at < "
+    "(SELECT min(processed_at) FROM {table} WHERE event_id = ? AND consumer_group LIKE ?) "
+    "AND (consumer_group = ? OR consumer_group LIKE ?)"
+)
+WINDOW_ID = "deduplication-window"
+WINDOW_GRACE = timedelta(days=2)
+"""A process states its windows at least daily. Its rows outlast it for as long as its last IDs are needed."""
+UNKNOWN_WINDOW_LAPSE = timedelta(days=30)
+_EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - the table's times have no zone
 
 
 class Claim:
@@ -85,11 +98,27 @@ def schema(table: str = TABLE) -> str:
     return SCHEMA.format(table=validate_table(table))
 
 
-def build_deletion(window: timedelta, group: str, table: str) -> Statement:
-    before = _read_clock() - window
-    sql = f"DELETE FROM {table} WHERE processed_at < ?"  # noqa: S608 - a checked name
-    sql += " AND (consumer_group = ? OR consumer_group LIKE ?)"
-    return sql, (before, group, f"{_build_source_prefix(group)}%")
+def list_window_statements(windows: Mapping[str, timedelta | None], group: str, table: str) -> list[Statement]:
+    """Replace the rows of these topics, and delete lapsed ones. A topic whose window is unknown needs all IDs."""
+    now, prefix = _read_clock(), _build_window_prefix(group)
+    deletion = f"DELETE FROM {table} WHERE event_id = ? AND consumer_group LIKE ?"  # noqa: S608 - a checked name
+    statements: list[Statement] = [
+        (f"{deletion} AND consumer_group < ?", (WINDOW_ID, f"{prefix}%", prefix + _format_second(now)))
+    ]
+    for topic, window in sorted(windows.items()):
+        needed_since, lapses_at = _EPOCH, now + UNKNOWN_WINDOW_LAPSE
+        if window:
+            needed_since, lapses_at = now - window, now + window + WINDOW_GRACE
+        name = f"{prefix}{_format_second(lapses_at)}:{_hash(topic)}"
+        statements.append((deletion, (WINDOW_ID, f"{prefix}%:{_hash(topic)}")))
+        statements.append((_INSERT.format(table=table), (WINDOW_ID, name, needed_since)))
+    return statements
+
+
+def build_deletion(group: str, table: str) -> Statement:
+    """Delete the group's IDs that none of its topics needs."""
+    parameters = (WINDOW_ID, f"{_build_window_prefix(group)}%", group, f"{_build_source_prefix(group)}%")
+    return _DELETION.format(table=table), parameters
 
 
 def validate_table(table: str) -> str:
@@ -104,6 +133,15 @@ def _read_clock() -> datetime:
 
 def _build_source_prefix(group: str) -> str:
     return f"source:{_hash(group)}:"
+
+
+def _build_window_prefix(group: str) -> str:
+    return f"window:{_hash(group)}:"
+
+
+def _format_second(moment: datetime) -> str:
+    """Its fixed width lets the database compare it as text."""
+    return f"{(moment - _EPOCH) // timedelta(seconds=1):012}"
 
 
 @lru_cache

@@ -62,7 +62,7 @@ class Integration(BaseIntegration):
     ) -> Consumer:
         """Return what handles this group's messages. Name all topics that the group reads, also in other processes.
 
-        With `is_new_group`, a Kafka loop without offsets also starts if the table only has IDs of other groups.
+        With `is_new_group`, a new group on Kafka or Redis also starts if the table only has IDs of other groups.
         """
         group_topics = self.registry._group_topics.setdefault((group, table), set())
         return Consumer(self, group, topics, table, group_topics, is_new_group=is_new_group)

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any
 from uuid import UUID
 
-from ..claims import Claim, build_deletion, validate_table
+from ..claims import Claim, build_deletion, list_window_statements, validate_table
 from ..drivers import Statement
 from ..integration import Integration
 from ..loops.connections import Database
@@ -80,7 +80,10 @@ class Consumer:
         with explain_missing_client("redis>=5,<9"):
             from ..loops.redis_streams import StreamListener  # noqa: PLC0415
 
-        listeners = [StreamListener(url, self.group, member, subscription) for subscription in self._subscriptions]
+        checked_topics = () if self._is_new_group else self.topics
+        listeners = []
+        for subscription in self._subscriptions:
+            listeners.append(StreamListener(url, self.group, member, subscription, checked_topics))
         self._run(listeners, database, handler)
 
     def stop(self) -> None:
@@ -135,18 +138,29 @@ class Consumer:
     def forget(self, database: Any) -> int:
         """Delete the IDs that are older than the longest window of the group's topics, and return the number of rows.
 
-        Nothing is deleted while one of those windows is unknown.
+        The topics of the group's other processes count too. Nothing is deleted while one of the windows is unknown.
         """
-        deletion = self._build_deletion()
-        return create_transaction(database).run_alone(deletion) if deletion else 0
+        deletion = build_deletion(self.group, self._table)
+        return create_transaction(database).run_alone(*self._list_window_statements(), deletion)
 
     async def forget_async(self, database: Any) -> int:
-        deletion = self._build_deletion()
-        return await create_async_transaction(database).run_alone(deletion) if deletion else 0
+        deletion = build_deletion(self.group, self._table)
+        return await create_async_transaction(database).run_alone(*self._list_window_statements(), deletion)
+
+    def _state_windows(self, database: Any) -> None:
+        create_transaction(database).run_alone(*self._list_window_statements())
 
     def _run(self, listeners: Sequence[Listener], database: Any, handler: Handler) -> None:
-        waits = Waits(self._integration, self.group)
-        Loop(self._receive, self.forget, waits, Database(database, self._table), handler, self._stopping).run(listeners)
+        loop = Loop(
+            receive=self._receive,
+            state_windows=self._state_windows,
+            forget=self.forget,
+            waits=Waits(self._integration, self.group),
+            database=Database(database, self._table),
+            handler=handler,
+            stopping=self._stopping,
+        )
+        loop.run(listeners)
 
     def _answer_without_try(self, decision: Decision, message: Message) -> Answer | None:
         """Return the answer for a message that is skipped, or has to be published at once."""
@@ -159,15 +173,15 @@ class Consumer:
             return decision.rescue(find_topic(self._integration, message.topic))
         return None
 
-    def _build_deletion(self) -> Statement | None:
-        windows = []
+    def _list_window_statements(self) -> list[Statement]:
+        windows = {}
         for integration, name in self._group_topics.copy():
             topic = find_topic(integration, name)
-            if topic is None or not topic.deduplication_window:
+            window = topic.deduplication_window if topic else None
+            if not window:
                 log.warning("%s keeps all IDs, because the deduplication window of %s is unknown", self.group, name)
-                return None
-            windows.append(topic.deduplication_window)
-        return build_deletion(max(windows), self.group, self._table)
+            windows[f"{integration.name} {name}"] = window
+        return list_window_statements(windows, self.group, self._table)
 
     def _check_topic(self, topic: str) -> None:
         if topic not in self.topics:

@@ -60,10 +60,11 @@ class AsyncDriverTransaction(_Driver, AsyncTransaction):
     async def roll_back(self) -> None:
         await self._connection.rollback()
 
-    async def run_alone(self, statement: Statement) -> int:
+    async def run_alone(self, *statements: Statement) -> int:
         self.require_idle()
         async with self._connection.transaction():
-            await self._execute(statement)
+            for statement in statements:
+                await self._execute(statement)
         return int(self._cursor.rowcount)
 
     async def _execute(self, statement: Statement) -> None:

@@ -95,8 +95,8 @@ class AsyncSessionTransaction(AsyncTransaction):
     async def drop_connection(self) -> None:
         await self._session.run_sync(lambda _: self._steps.drop_connection())
 
-    async def run_alone(self, statement: Statement) -> int:
-        return int(await self._session.run_sync(lambda _: self._steps.run_alone(statement)))
+    async def run_alone(self, *statements: Statement) -> int:
+        return int(await self._session.run_sync(lambda _: self._steps.run_alone(*statements)))
 
     def has_lost_connection(self, error: BaseException) -> bool:
         return self._steps.has_lost_connection(error)

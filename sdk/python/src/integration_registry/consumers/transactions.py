@@ -48,13 +48,17 @@ class Transaction(ABC):
     def has_committed(self, claim: Claim) -> bool:
         return self.run_alone(claim.build_own_lookup()) > 0
 
-    def run_alone(self, statement: Statement) -> int:
-        """Run a statement in a transaction of its own. A query is rolled back, so no commit hooks run."""
+    def run_alone(self, *statements: Statement) -> int:
+        """Run statements in a transaction of their own, and return the last one's number of rows.
+
+        Queries are rolled back, so no commit hooks run.
+        """
         self.require_idle()
         try:
             self.begin()
-            self.execute(statement)
-            if is_query(statement):
+            for statement in statements:
+                self.execute(statement)
+            if all(map(is_query, statements)):
                 self.roll_back()
             else:
                 self.commit()
@@ -77,7 +81,7 @@ class AsyncTransaction(ABC):
     @abstractmethod
     async def roll_back(self) -> None: ...
     @abstractmethod
-    async def run_alone(self, statement: Statement) -> int: ...
+    async def run_alone(self, *statements: Statement) -> int: ...
     @abstractmethod
     def has_lost_connection(self, error: BaseException) -> bool: ...
 

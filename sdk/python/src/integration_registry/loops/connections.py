@@ -7,7 +7,7 @@ from typing import Any
 
 lazy from django.db import connections
 
-from ..claims import schema
+from ..claims import WINDOW_ID, schema
 from ..consumers.databases import create_transaction, is_django_connection, is_driver_connection
 from ..consumers.outages import is_outage
 
@@ -38,8 +38,8 @@ class Database:
         if not self._finds_table(connection):
             return False
         rows = f"SELECT 1 FROM {self.table}"  # noqa: S608 - a checked name
-        lookup = f"{rows} WHERE NOT EXISTS ({rows} WHERE consumer_group = ?) LIMIT 1"
-        return create_transaction(connection).run_alone((lookup, (group,))) > 0
+        lookup = f"{rows} WHERE event_id <> ? AND NOT EXISTS ({rows} WHERE consumer_group = ?) LIMIT 1"
+        return create_transaction(connection).run_alone((lookup, (WINDOW_ID, group))) > 0
 
     def disconnect(self) -> None:
         connection, self._own.connection = self._own.connection, None

@@ -1,12 +1,12 @@
-"""Keeps a renamed group from processing each message of its topics again."""
+"""Asks Kafka whether a group would read its topics from their beginning."""
 
 from collections.abc import Sequence
 from typing import Any
 
 from confluent_kafka import KafkaError, KafkaException, TopicPartition
 
-from ..consumers.messages import Message
-from .running import PAUSE_S, Loop, StartRefused, log
+from .renamed_groups import refuse_renamed_group
+from .running import Loop, log
 
 ANSWER_S = 3
 """A loop can't be stopped during a request."""
@@ -15,12 +15,8 @@ ANSWER_S = 3
 def check_group(loop: Loop, consumer: Any, group: str, topics: Sequence[str]) -> None:
     """Ask until the broker and the database have answered, or the loop is stopped. Raises StartRefused."""
     topic = _wait_for_unread_topic(loop, consumer, topics)
-    if topic and _wait_for_other_groups(loop, group, topic):
-        raise StartRefused(
-            f"the group {group} has no offsets, and the table {loop.database.table} only has IDs of other groups, so "
-            f"each message of {topic} would be processed again. If the group was renamed, copy its offsets with "
-            "kafka-consumer-groups.sh. If it is new, set is_new_group"
-        )
+    if topic:
+        refuse_renamed_group(loop, group, topic, "copy its offsets with kafka-consumer-groups.sh")
 
 
 def _wait_for_unread_topic(loop: Loop, consumer: Any, topics: Sequence[str]) -> str | None:
@@ -52,20 +48,3 @@ def _find_unread_topic(consumer: Any, topics: Sequence[str]) -> str | None:
 def _has_messages(consumer: Any, partition: Any) -> bool:
     first_offset, end_offset = consumer.get_watermark_offsets(partition, ANSWER_S)
     return bool(first_offset < end_offset)
-
-
-def _wait_for_other_groups(loop: Loop, group: str, topic: str) -> bool:
-    """Return whether the table only has IDs of other groups."""
-    first_message = Message(topic, None)
-    while not loop.stopping.is_set():
-        try:
-            has_only_other_groups = loop.database.has_only_other_groups(group)
-        except Exception as error:
-            log.warning("the messages of %s wait for the database: %s", topic, error)
-            loop.waits.postpone(first_message, "database")
-            loop.database.disconnect()
-            loop.stopping.wait(PAUSE_S)
-        else:
-            loop.waits.end(first_message)
-            return has_only_other_groups
-    return False

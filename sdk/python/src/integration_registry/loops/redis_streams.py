@@ -1,6 +1,7 @@
 """Reads one stream of Redis or Valkey. The event is in the field "body", and a waiting entry stays pending."""
 
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -8,10 +9,13 @@ from redis import Redis, ResponseError
 
 from ..consumers.messages import Message
 from ..consumers.subscriptions import Subscription
+from .renamed_groups import refuse_renamed_group
 from .running import PAUSE_S, POLL_S, Loop, log_kept_message
 
 FIRST_PENDING, NEW = b"0", b">"
 BATCH_SIZE = 10
+LAST_POSITION = f"{2**64 - 1}-0"
+RENAMING_ADVICE = "create it with XGROUP CREATE, at the old group's last delivered ID"
 
 
 @dataclass(slots=True)
@@ -22,16 +26,23 @@ class Entry:
 
 
 class StreamListener:
-    def __init__(self, url: str, group: str, member: str, subscription: Subscription) -> None:
+    def __init__(
+        self, url: str, group: str, member: str, subscription: Subscription, checked_topics: Sequence[str]
+    ) -> None:
+        """`checked_topics` are all that the group reads, or none if it is known to be new."""
         if not member:
             raise ValueError("member is empty: each process needs its own name")
         self._broker: Any = Redis.from_url(url, socket_timeout=30)
         # The service's own URL may ask for text, but a dead letter has to keep its bytes.
         self._broker.get_connection_kwargs()["decode_responses"] = False
         self._group, self._member, self._subscription = group, member, subscription
+        self._checked_topics = checked_topics
 
     def listen(self, loop: Loop) -> None:
         with self._broker:
+            self._check_group(loop)
+            if loop.stopping.is_set():
+                return
             self._create_group()
             unsettled: list[Entry] = []
             start = FIRST_PENDING  # what this member left unacknowledged comes before new entries
@@ -44,6 +55,24 @@ class StreamListener:
                     if entry.due_at > time.monotonic() or not self._settle(loop, entry):
                         waiting.append(entry)
                 unsettled = waiting
+
+    def _check_group(self, loop: Loop) -> None:
+        """Each listener looks at all streams, so that none begins while another one refuses."""
+        if not any(map(self._has_group, self._checked_topics)):
+            filled_topic = next(filter(self._broker.xlen, self._checked_topics), None)
+            if filled_topic:
+                refuse_renamed_group(loop, self._group, filled_topic, RENAMING_ADVICE)
+        self._checked_topics = ()
+
+    def _has_group(self, topic: str) -> bool:
+        """Reading nothing needs no further right of the service's user, unlike XINFO."""
+        try:
+            self._broker.xreadgroup(self._group, self._member, {topic: LAST_POSITION})
+        except ResponseError as error:
+            if "NOGROUP" not in str(error):
+                raise
+            return False
+        return True
 
     def _create_group(self) -> None:
         try:

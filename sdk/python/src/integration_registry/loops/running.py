@@ -40,6 +40,7 @@ class Listener(Protocol):
 @dataclass(frozen=True)
 class Loop:
     receive: Callable[[Callable[[], Any], Message, Callable[[Any], object]], Answer]
+    state_windows: Callable[[Any], None]
     forget: Callable[[Any], int]
     waits: Waits
     database: Database
@@ -89,7 +90,7 @@ class Loop:
 
     def _keep_forgetting(self) -> None:
         """The first connection creates the table, and shows a wrong address before any message has arrived."""
-        self._use_database(lambda _: None, "the table of processed events isn't ready")
+        self._use_database(self.state_windows, "the table of processed events isn't ready")
         pause_s = FIRST_FORGET_S
         while not self.stopping.wait(pause_s):
             self._use_database(self.forget, "old IDs could not be deleted")

@@ -2,8 +2,9 @@ package integrationregistry;
 
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The topics that each group reads, in all integrations of a registry. The table doesn't store an ID's topic. */
@@ -23,9 +24,12 @@ final class ConsumerGroups {
         .add(new ReadTopic(integration, topic));
   }
 
-  /** Returns nothing if the window of any topic is unknown. */
-  Optional<Duration> findLongestWindow(EventTable table, String group) {
-    var windows = topics.get(new Group(table, group)).stream().map(ReadTopic::findWindow).toList();
-    return windows.contains(Duration.ZERO) ? Optional.empty() : windows.stream().max(Duration::compareTo);
+  /** Returns the window of each topic, which is zero if it is unknown. */
+  SortedMap<String, Duration> listWindows(EventTable table, String group) {
+    var windows = new TreeMap<String, Duration>();
+    for (ReadTopic read : topics.get(new Group(table, group))) {
+      windows.put(read.integration().name() + " " + read.topic(), read.findWindow());
+    }
+    return windows;
   }
 }

@@ -144,6 +144,9 @@ public final class ConsumerLoop implements Runnable {
     while (isRunning() && !receiver.tryToCreateTable()) {
       sleep(ERROR_DELAY);
     }
+    if (isRunning()) {
+      receiver.tryToStateWindows();
+    }
     sleep(FIRST_FORGET_DELAY);
     while (isRunning()) {
       try {

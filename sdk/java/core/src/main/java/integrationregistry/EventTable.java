@@ -8,11 +8,13 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -22,12 +24,20 @@ import java.util.concurrent.ConcurrentHashMap;
  * The table of processed events, and all statements on it.
  *
  * <p>Each event gets a second row, whose consumer_group names the group and the source. An ID without any such row
- * was stored without a source, and counts for every source. All SDKs use these rows in the same way.
+ * was stored without a source, and counts for every source.
+ *
+ * <p>A group's processes may read different topics, with different windows. So each topic has a reserved row, whose
+ * time is that of the oldest ID that it needs. Its consumer_group names the group, the second when the row lapses, and
+ * the topic. All SDKs use these rows in the same way.
  */
 record EventTable(String name) {
   private static final int MAX_HASHES = 128;
   private static final Map<String, String> HASHES = new ConcurrentHashMap<>();
   static final String DEFAULT_NAME = "processed_events";
+  private static final String WINDOW_ID = "deduplication-window";
+  /** A process states its windows at least daily. Its rows outlast it for as long as its last IDs are needed. */
+  private static final Duration WINDOW_GRACE = Duration.ofDays(2);
+  private static final Duration UNKNOWN_WINDOW_LAPSE = Duration.ofDays(30);
   private static final String UNIQUE_VIOLATION = "23505";
   /** PostgreSQL's, and H2's three. */
   private static final Set<String> MISSING_TABLE_STATES = Set.of("42P01", "42S02", "42S03", "42S04");
@@ -116,18 +126,45 @@ record EventTable(String name) {
     return hasRow(connection, " AND processed_at = ?", claim.eventId(), claim.ownGroup(), claim.claimedAt());
   }
 
-  int deleteOlder(Connection connection, Duration window, String group) throws SQLException {
-    String sql = "DELETE FROM " + name + " WHERE processed_at < ? AND (consumer_group = ? OR consumer_group LIKE ?)";
-    try (var delete = connection.prepareStatement(sql)) {
-      bind(delete, 1, LocalDateTime.now(ZoneOffset.UTC).minus(window), group, buildSourcePrefix(group) + "%");
-      return delete.executeUpdate();
+  /** Replaces the rows of these topics, and deletes lapsed ones. A topic whose window is zero needs all IDs. */
+  int stateWindows(Connection connection, Map<String, Duration> windows, String group) throws SQLException {
+    var now = LocalDateTime.now(ZoneOffset.UTC);
+    String prefix = buildWindowPrefix(group);
+    String deletion = "DELETE FROM " + name + " WHERE event_id = ? AND consumer_group LIKE ?";
+    update(connection, deletion + " AND consumer_group < ?", WINDOW_ID, prefix + "%", prefix + formatSecond(now));
+    for (String topic : windows.keySet()) {
+      Duration window = windows.get(topic);
+      var neededSince = LocalDate.EPOCH.atStartOfDay();
+      var lapsesAt = now.plus(UNKNOWN_WINDOW_LAPSE);
+      if (!window.isZero()) {
+        neededSince = now.minus(window);
+        lapsesAt = now.plus(window).plus(WINDOW_GRACE);
+      }
+      update(connection, deletion, WINDOW_ID, prefix + "%:" + hash(topic));
+      Savepoint beforeInsert = connection.setSavepoint();
+      // Another process may have stated the same in this second.
+      if (!insert(connection, WINDOW_ID, prefix + formatSecond(lapsesAt) + ":" + hash(topic), neededSince)) {
+        connection.rollback(beforeInsert);
+      }
     }
+    return windows.size();
+  }
+
+  /** Deletes the group's IDs that none of its topics needs. */
+  int deleteUnneeded(Connection connection, String group) throws SQLException {
+    String sql = """
+        DELETE FROM %s
+        WHERE processed_at < (SELECT min(processed_at) FROM %<s WHERE event_id = ? AND consumer_group LIKE ?)
+          AND (consumer_group = ? OR consumer_group LIKE ?)""".formatted(name);
+    return update(connection, sql, WINDOW_ID, buildWindowPrefix(group) + "%", group, buildSourcePrefix(group) + "%");
   }
 
   boolean hasOnlyOtherGroups(Connection connection, String group) throws SQLException {
-    String sql = "SELECT EXISTS (SELECT 1 FROM %s) AND NOT EXISTS (SELECT 1 FROM %<s WHERE consumer_group = ?)";
-    try (var select = connection.prepareStatement(sql.formatted(name))) {
-      select.setString(1, group);
+    String sql = """
+        SELECT EXISTS (SELECT 1 FROM %s WHERE event_id <> ?)
+          AND NOT EXISTS (SELECT 1 FROM %<s WHERE consumer_group = ?)""".formatted(name);
+    try (var select = connection.prepareStatement(sql)) {
+      bind(select, 1, WINDOW_ID, group);
       var answer = select.executeQuery();
       return answer.next() && answer.getBoolean(1);
     }
@@ -163,6 +200,22 @@ record EventTable(String name) {
 
   private static String buildSourcePrefix(String group) {
     return "source:" + hash(group) + ":";
+  }
+
+  private static String buildWindowPrefix(String group) {
+    return "window:" + hash(group) + ":";
+  }
+
+  /** Its fixed width lets the database compare it as text. */
+  private static String formatSecond(LocalDateTime moment) {
+    return String.format(Locale.ROOT, "%012d", moment.toEpochSecond(ZoneOffset.UTC));
+  }
+
+  private static int update(Connection connection, String sql, Object... parameters) throws SQLException {
+    try (var statement = connection.prepareStatement(sql)) {
+      bind(statement, 1, parameters);
+      return statement.executeUpdate();
+    }
   }
 
   private static String hash(String text) {

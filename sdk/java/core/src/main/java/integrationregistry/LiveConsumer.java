@@ -147,16 +147,13 @@ public final class LiveConsumer {
   }
 
   /**
-   * Deletes the IDs that are older than the longest window of the group's topics, and returns the number of rows. It
-   * deletes nothing while a window is unknown.
+   * Deletes the IDs that are older than the longest window of the group's topics, and returns the number of rows. The
+   * topics of the group's other processes count too. It deletes nothing while a window is unknown.
    */
   public int forget(ConsumerTransactions<?> transactions) throws SQLException {
-    Optional<Duration> window = integration.consumerGroups.findLongestWindow(table, group);
-    if (window.isEmpty()) {
-      return 0;
-    }
+    stateWindows(transactions);
     try (var transaction = transactions.begin()) {
-      int deletedCount = Failover.watch(transaction, connection -> table.deleteOlder(connection, window.get(), group));
+      int deletedCount = Failover.watch(transaction, connection -> table.deleteUnneeded(connection, group));
       transaction.commit(() -> {});
       return deletedCount;
     }
@@ -165,6 +162,14 @@ public final class LiveConsumer {
   /** The same without a framework. */
   public int forget(DataSource database) throws SQLException {
     return forget(JdbcTransaction.on(database));
+  }
+
+  void stateWindows(ConsumerTransactions<?> transactions) throws SQLException {
+    Map<String, Duration> windows = integration.consumerGroups.listWindows(table, group);
+    try (var transaction = transactions.begin()) {
+      Failover.watch(transaction, connection -> table.stateWindows(connection, windows, group));
+      transaction.commit(() -> {});
+    }
   }
 
   private static void requireKafka() {

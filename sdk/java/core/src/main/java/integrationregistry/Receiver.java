@@ -59,6 +59,14 @@ final class Receiver<T> {
     consumer.forget(transactions);
   }
 
+  void tryToStateWindows() {
+    try {
+      consumer.stateWindows(transactions);
+    } catch (SQLException | RuntimeException e) {
+      LOG.warn("The deduplication windows can't be stored yet: {}", e.toString());
+    }
+  }
+
   boolean tryToCreateTable() {
     try {
       createTableOnce();
