@@ -22,12 +22,15 @@ const listFields = (form) =>
 const isKept = (form) => Boolean(user && form?.matches("[method=post i]:not([data-kept-as])"));
 const getFieldKey = (field) => (isChoice(field) ? `${field.name}=${field.value}` : field.name);
 
-// Forms with the same action are told apart by `data-about`, by the ID of their first field, or by their hidden fields.
+// A form names its subject in `data-about`. Otherwise the subject is in its address, and forms with the same address are
+// told apart by the ID of their first field, or by their hidden fields.
 function getFormKey(form) {
-  const path = new URL(form.getAttribute("action") ?? "", location.href).pathname;
+  const address = new URL(form.getAttribute("action") ?? "", location.href);
+  if (form.dataset.about !== undefined) return `${address.pathname} ${form.dataset.about}`;
+  address.searchParams.sort();
   const hiddenFields = [...form.querySelectorAll("[type=hidden]:not([name=csrfmiddlewaretoken])")];
-  const subject = form.dataset.about ?? (listFields(form)[0]?.id || hiddenFields.map((field) => field.value).join());
-  return `${path} ${subject}`;
+  const formName = listFields(form)[0]?.id || hiddenFields.map((field) => field.value).join();
+  return `${address.pathname}${address.search} ${formName}`;
 }
 
 function getValue(field) {
@@ -99,7 +102,7 @@ function restore(form) {
   else if (!isRefusal) forget(form);
 }
 
-// Without the note, restored text would look as if it had been saved.
+// Without the note, restored text would look as if it had been saved. It stands where the form is sent.
 function showNote(form) {
   if (form.querySelector("[data-restored]")) return;
   const note = document.createElement("p");
@@ -107,7 +110,9 @@ function showNote(form) {
   note.dataset.restored = "";
   note.innerHTML =
     'You typed this earlier, and it is not sent yet. <button type="reset" class="button is-small is-quiet">Discard</button>';
-  form.append(note);
+  const buttons = form.querySelector(".form-actions, .side .button.is-main, .side .button.is-danger");
+  if (buttons) buttons.before(note);
+  else form.append(note);
 }
 
 // A form that led to the sign-in page or to an error, or back from the browser's own error page, was not accepted.

@@ -81,3 +81,27 @@ def test_back_shows_the_whole_page_after_a_search(visit, address):
     page.goto("/account/")
     page.go_back()
     expect(page.locator("main #q")).to_have_value("pay")
+
+
+def test_unsent_text_of_an_override_stays_with_its_subject(visit, picture):
+    page, address = visit("ops"), "/integrations/orders-to-payments/live/override/?environment="
+    page.goto(f"{address}staging")
+    page.get_by_label("Force open").check()
+    page.get_by_label("Reason").fill("The bank is down")
+    page.goto(f"{address}production")
+    expect(page.get_by_label("Force open")).not_to_be_checked()
+    expect(page.get_by_label("Reason")).to_have_value("")
+    page.goto(f"{address}staging&contract=payments-api")
+    expect(page.get_by_label("Force open")).to_be_checked()
+    expect(page.get_by_label("Reason")).to_have_value("The bank is down")
+    expect(page.locator("[data-restored]")).to_be_in_viewport()
+    picture(page, "override-restored")
+
+
+def test_unsent_text_stays_with_the_query_of_its_form(visit):
+    page = visit("cora")
+    page.goto("/account/security/passkeys/new/?a=1&b=2")
+    page.get_by_label("Name", exact=True).fill("Work laptop")
+    for query, name in (("a=2&b=2", ""), ("b=2&a=1", "Work laptop")):
+        page.goto(f"/account/security/passkeys/new/?{query}")
+        expect(page.get_by_label("Name", exact=True)).to_have_value(name)
