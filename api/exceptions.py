@@ -10,7 +10,7 @@ from rest_framework.views import set_rollback
 from api.auth import IsPerson
 from api.problems import BY_STATUS, ApiError, problem_response, token_needed_response
 from registry.design.record.findings import InvalidRecord
-from registry.support import errors
+from registry.support import errors, lost_races
 
 DJANGO_PROBLEMS: dict[type[Exception], str] = {
     Http404: "not-found",
@@ -24,7 +24,7 @@ def handler(error: Exception, context: dict[str, Any]) -> HttpResponse | None:
     """Return the problem response for an exception, or None if the exception is unexpected."""
     set_rollback()
     request = context["request"]._request
-    return _convert_domain_error(request, error) or _convert_framework_error(request, error)
+    return _convert_domain_error(request, lost_races.explain(error)) or _convert_framework_error(request, error)
 
 
 def _convert_domain_error(request: HttpRequest, error: Exception) -> HttpResponse | None:

@@ -19,6 +19,7 @@ from psycopg.errors import DiskFull
 from console.forms.form_pages import Link
 from console.requests import PageRequest
 from registry.design.record.findings import Problem
+from registry.support import lost_races
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
 
 STATUSES: tuple[tuple[type[DomainError], HTTPStatus], ...] = (
@@ -168,6 +169,7 @@ class DomainErrorMiddleware:
         return self.get_response(request)
 
     def process_exception(self, request: PageRequest, exception: Exception) -> HttpResponse | None:
+        exception = lost_races.explain(exception)
         if not isinstance(exception, DomainError):
             return None
         return render_error(request, get_status(exception), exception)
