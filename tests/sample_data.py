@@ -81,6 +81,7 @@ DOCUMENT: dict[str, Any] = {
                     "burst_action": "reject_immediately",
                     "daily_quota": 500_000,
                     "daily_action": "reject_and_contact_support",
+                    "shared_by_instances": False,
                 },
                 "timeouts": {"connect_ms": 500, "read_ms": 2_000, "total_ms": 10_000},
             },

@@ -77,7 +77,12 @@ def write_contracts(author):
     author.fill("contracts.0.policy.timeouts", connect_ms="1000", read_ms="3000", total_ms="15000 ms")
     author.insert_usual("contracts.0.policy.circuit_breaker")
     author.fill("contracts.0.policy.circuit_breaker", open_seconds="30 s", alert_after_seconds="120 s")
-    limits = {"requests_per_minute": "600", "burst_per_second": "50", "daily_quota": "200,000"}
+    limits = {
+        "requests_per_minute": "600",
+        "burst_per_second": "50",
+        "daily_quota": "200,000",
+        "shared_by_instances": "no",
+    }
     author.fill("contracts.0.policy.rate_limit", **limits)
     author.insert_usual("contracts.0.policy.rate_limit")
     response = '{"refundId": "F-77", "status": "PENDING", "requestId": "7c1e"}'

@@ -161,17 +161,17 @@ def test_each_page_names_the_statuses_that_are_really_retried(company, provider,
 def test_a_limit_that_is_not_shared_says_that_each_start_has_it_in_full(company, provider):
     browser, document = sign_in(company.ann), fill_template()
     go_live(company, "payments", document)
-    document["contracts"][0]["policy"]["rate_limit"] = {"daily_quota": 6}
+    document["contracts"][0]["policy"]["rate_limit"] = {"daily_quota": 6, "shared_by_instances": False}
     assert [call(document, provider, [500] * 9)[500] for _ in range(2)] == [6, 6]
-    typed = {"rate_limit.daily_quota": "6", "preview": "1"}
+    typed = {"rate_limit.daily_quota": "6", "rate_limit.shared_by_instances": "no", "preview": "1"}
     preview = text(browser.post(f"{PAGE}live/change/?environment=production", typed))
     assert "calls allowed per day, for each process since its start" in preview
     review = company.submit("payments", document=document)
-    assert "the SDKs give each process the whole limit, from its start." in text(browser.get(f"{PAGE}review/"))
+    assert "for each process, since its start" in text(browser.get(f"{PAGE}review/"))
     company.sign(review)
     company.promote("payments")
     page = text(browser.get(f"{PAGE}design/"))
-    assert "At most 6 per day" in page and "per day for" not in page and "Not signed: by default" in page
+    assert "At most 6 per day for each process, since its start." in page
     page = text(browser.get(f"{PAGE}live/?environment=production"))
     assert "Daily quota 6 Counted by each process, until it restarts" in page
     assert "Beyond a limit, the SDKs raise an error" in read_manual()

@@ -256,6 +256,7 @@ document:
           burst_action: reject_immediately
           daily_quota: 1500000
           daily_action: reject_and_contact_support
+          shared_by_instances: false
           provider_requests_per_minute: 8000
         timeouts:
           connect_ms: 300
@@ -383,6 +384,7 @@ document:
           burst_action: reject_immediately
           daily_quota: 100000
           daily_action: reject_and_contact_support
+          shared_by_instances: false
           provider_requests_per_minute: 1000
         timeouts:
           connect_ms: 300

@@ -386,6 +386,7 @@ document:
           burst_action: reject_immediately
           daily_quota: 500000
           daily_action: reject_and_contact_support
+          shared_by_instances: false
           provider_requests_per_minute: 2400
         timeouts:
           connect_ms: 500

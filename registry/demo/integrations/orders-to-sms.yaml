@@ -169,6 +169,7 @@ document:
           burst_action: reject_immediately
           daily_quota: 100000
           daily_action: reject_and_contact_support
+          shared_by_instances: true
           provider_requests_per_minute: 1000
         timeouts:
           connect_ms: 500

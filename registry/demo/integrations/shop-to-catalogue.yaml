@@ -168,6 +168,7 @@ document:
           burst_action: reject_immediately
           daily_quota: 9000000
           daily_action: reject_and_contact_support
+          shared_by_instances: false
           provider_requests_per_minute: 40000
         timeouts:
           connect_ms: 200

@@ -15,6 +15,7 @@ from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord
 from registry.design.record.upgrades import FORMAT
 from registry.design.rules import Catalog, check, merge_equal_findings, sort_findings
+from registry.design.rules.calls import limits
 from registry.design.rules.operating import alert_routes
 from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
@@ -211,9 +212,10 @@ def check_record_unredacted(
         findings = check(record, catalog, reuses=reuses)
         if any(finding.code == privacy.SECRET_RULE for finding in findings):
             findings = privacy.mark_leaked_secrets(findings, record, _iter_kept_records(revision))
-        has_misleading_route = any(finding.code == alert_routes.MISLEADING_RULE for finding in findings)
-        if has_misleading_route and (signed := _find_last_signed(revision)):
+        codes = {finding.code for finding in findings}
+        if codes & {alert_routes.MISLEADING_RULE, limits.QUOTA_RULE} and (signed := _find_last_signed(revision)):
             findings = alert_routes.excuse_signed_routes(findings, record, signed.record)
+            findings = limits.excuse_signed_quotas(findings, record, signed.record)
         return sort_findings(record, [*merge_equal_findings(findings), *across.list_findings(revision, record)])
 
 

@@ -26,7 +26,7 @@ contracts:
     policy:
       retry: {max_retries: 2, base_delay_ms: 250, attempt_timeout_ms: 1500}
       circuit_breaker: {failure_percent: 40, window_seconds: 30, open_seconds: 30, alert_after_seconds: 20}
-      rate_limit: {requests_per_minute: 1200, burst_per_second: 40, daily_quota: 900000}
+      rate_limit: {requests_per_minute: 1200, burst_per_second: 40, daily_quota: 900000, shared_by_instances: false}
       timeouts: {connect_ms: 300, read_ms: 1200, total_ms: 8000}
   1:
     name: refunds-grpc

@@ -1,12 +1,17 @@
 """Rate limits: whether they agree with each other, with the traffic expected and with the provider."""
 
+from collections.abc import Iterable
+from dataclasses import replace
+
 from ...quantities.plurals import format_count
+from ...record import DesignRecord, pointers
 from ...record.durations import format_ms
-from ...record.findings import Severity
+from ...record.findings import Finding, Severity
 from ...record.policy import Policy, RateLimit
 from ..base import MergedResults, RuleResults, Scope, merged_rule, rule
 from ..repairs import set_value
 
+QUOTA_RULE = "quota-sharing-unstated"
 REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_contact_support")
 
 
@@ -50,6 +55,44 @@ def check_limits_fit(scope: Scope[RateLimit]) -> MergedResults:
         duration = format_count(quota // rate, "minute")
         message = f"At {rate:,} calls a minute, the daily quota of {quota:,} is used up in {duration}."
         yield "quota-in-minutes", "daily_quota", message, "Raise the quota or lower the rate."
+
+
+@rule(QUOTA_RULE, Severity.ERROR, "Nobody has said whether the daily quota is shared", on=RateLimit)
+def check_quota_sharing(scope: Scope[RateLimit]) -> RuleResults:
+    """Unless the instances share a daily quota, each process counts it for itself, from its start. For limits that were
+    signed as they are, this is only a suggestion.
+
+    Bad: a quota of 5 and no answer, so that four runs of a job may make 20 calls. Good: the instances share it.
+
+    State whether the instances share the limits.
+    """
+    limits = scope.part
+    if limits.daily_quota and limits.shared_by_instances is None and scope.contract.traits.is_call:
+        message = "Unless the instances share the daily quota, each process gets all of it, and again after a restart."
+        yield "shared_by_instances", message, "Choose yes or no for “Instances share the limits”."
+
+
+def excuse_signed_quotas(findings: Iterable[Finding], record: DesignRecord, signed: DesignRecord) -> list[Finding]:
+    """Return the findings, with only a hint for each contract whose limits are the same in `signed`."""
+    signed_limits = {contract.name: _list_limits(contract.policy) for contract in signed.contracts}
+    signed_paths = []
+    for step, contract in zip(pointers.list_item_steps(record.contracts), record.contracts, strict=True):
+        if signed_limits.get(contract.name) == _list_limits(contract.policy):
+            signed_paths.append(f"contracts{step}.")
+    excused = []
+    for finding in findings:
+        is_signed = finding.code == QUOTA_RULE and finding.path.startswith(tuple(signed_paths))
+        excused.append(replace(finding, severity=Severity.HINT) if is_signed else finding)
+    return excused
+
+
+def _list_limits(policy: Policy) -> dict[str | None, RateLimit]:
+    """Return the limits for all environments under None, and those of each environment that has its own."""
+    limits: dict[str | None, RateLimit] = {None: policy.rate_limit}
+    for own in policy.environments:
+        if own.rate_limit != RateLimit():
+            limits[own.environment] = own.rate_limit
+    return limits
 
 
 @rule("quota-below-load", Severity.WARNING, "The daily quota is less than a day's ordinary traffic", on=RateLimit)

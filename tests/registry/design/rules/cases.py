@@ -760,6 +760,17 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"contracts.0.policy.rate_limit.shared_by_instances": None},
+        [
+            (
+                "quota-sharing-unstated",
+                "contracts[payments-api].policy.rate_limit.shared_by_instances",
+                "Unless the instances share the daily quota, each process gets all of it, and again after a restart.",
+                "Choose yes or no for “Instances share the limits”.",
+            )
+        ],
+    ),
+    (
         {"contracts.0.policy.rate_limit.daily_quota": 50000},
         [
             (

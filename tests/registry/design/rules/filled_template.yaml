@@ -124,6 +124,7 @@ contracts:
       burst_per_second: 50
       burst_action: reject_immediately
       daily_quota: 200000
+      shared_by_instances: false  # the template has no blank for it, but a daily quota needs it
       daily_action: reject_and_contact_support
     timeouts:
       connect_ms: 1000

@@ -114,6 +114,7 @@ SAMPLE: dict[str, Any] = {
                     "burst_action": "reject_immediately",
                     "daily_quota": 200_000,
                     "daily_action": "reject_and_contact_support",
+                    "shared_by_instances": False,
                     "provider_requests_per_minute": 1_200,
                     "provider_limit_is_shared": True,
                 },
