@@ -60,8 +60,9 @@ KEY_ID = response_header(
     "X-Settings-Key-Id", "The ID of the key that signed the body. `/api/v1/keys` has the public key."
 )
 SIGNATURE = response_header("X-Settings-Signature", "The Ed25519 signature of the body's exact bytes, in base64.")
+RETIRED = response_header("X-Settings-Retired", "Names up to 20 of these integrations that are retired.", (200, 304))
 LAST_EVENT_ID = request_header("Last-Event-ID", "The last event ID you received. Newer releases are sent first.")
-READ_PARAMETERS = (AFTER, WAIT, IF_NONE_MATCH, ETAG, CACHE_CONTROL)
+READ_PARAMETERS = (AFTER, WAIT, IF_NONE_MATCH, ETAG, CACHE_CONTROL, RETIRED)
 ERROR_RESPONSES = {
     (KINDS[name].status, MEDIA_TYPE): OpenApiResponse(shapes.Problem, KINDS[name].title)
     for name in ("token-needed", "not-allowed", "not-found")

@@ -58,7 +58,9 @@ def integration_settings(request: HttpRequest, slug: str) -> HttpResponseBase:
     if not grant.releases:
         return problem_response(request, "not-found", access.NOT_SERVED)
     [release] = grant.releases
-    headers = wire.build_headers(release.etag, key_id=release.key_id, signature=release.signature)
+    headers = wire.build_headers(
+        release.etag, key_id=release.key_id, signature=release.signature, retired=grant.retired
+    )
     return _respond(request, grant, release.body, headers)
 
 
@@ -72,7 +74,8 @@ def all_settings(request: HttpRequest) -> HttpResponseBase:
     body = wire.build_document(
         grant.system, grant.environment, [(release.integration, release.body) for release in grant.releases]
     )
-    return _respond(request, grant, body, wire.build_headers(wire.compute_document_etag(grant.newest_number, body)))
+    etag = wire.compute_document_etag(grant.newest_number, body)
+    return _respond(request, grant, body, wire.build_headers(etag, retired=grant.retired))
 
 
 @settings_view
@@ -108,7 +111,7 @@ def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str,
         # Without this header, Django would add Content-Length: 0. In a 304 response, HTTP only allows the length of the
         # full body.
         length = {"Content-Length": str(len(body))}
-        return respond_not_modified(grant, {**wire.build_headers(etag), **length})
+        return respond_not_modified(grant, wire.drop_signature(headers) | length)
     return full_response(request, grant, body, "application/json", headers)
 
 

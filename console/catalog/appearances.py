@@ -1,5 +1,6 @@
 """Where a system that no live record names may still be in use."""
 
+from datetime import datetime, timedelta
 from functools import cache
 from typing import Any
 
@@ -15,6 +16,7 @@ from registry.models import (
     LivePeriod,
     Release,
     System,
+    Token,
     map_rows,
     mentions,
 )
@@ -25,6 +27,8 @@ from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
 from registry.support.shortening import shorten
 
 MAX_LISTED = 100
+RECENT_FETCH_WINDOW = timedelta(days=8)
+"""Long enough for a weekly job."""
 _INHERITED_URL = """
     SELECT min(rtrim(served ->> 'url', '/'))
     FROM jsonb_path_query({}, '$.contracts[*].base_urls[*]') served, registry_revision earlier,
@@ -47,6 +51,13 @@ def list_still_called(system_slug: str) -> list[Integration]:
     retired = Integration.objects.filter(state=Integration.State.RETIRED, pk__in=last_releases.values("integration"))
     called = retired.annotate(callers=ArraySubquery(callers.order_by().union(measured.order_by()).order_by()))
     return shorten(called.exclude(callers=[]).only("slug", "name"), MAX_LISTED, "retired integrations")
+
+
+def find_last_fetch(system_slug: str) -> datetime | None:
+    """Return when the system last asked for settings, if that was lately. A service that only polls reports nothing."""
+    tokens = Token.objects.filter(Token.is_valid_now(), system__slug=system_slug)
+    recent = tokens.filter(last_used_at__gte=timezone.now() - RECENT_FETCH_WINDOW)
+    return recent.order_by("last_used_at").values_list("last_used_at", flat=True).last()
 
 
 def list_inherited_urls(system_slug: str, environment: str = "") -> list[Any]:

@@ -83,6 +83,7 @@ def system(request: PageRequest, slug: str) -> HttpResponse:
         "is_needed": any(_runs(dependency.agreement) for dependency in around.provided),
         "is_involved": any(map(_runs, around.agreements)),
         "still_called": appearances.list_still_called(slug),
+        "last_fetch": cache(lambda: appearances.find_last_fetch(slug)),
         "inherited_urls": appearances.list_inherited_urls(slug),
         "mentions": mentions.list_mentions(catalog_system, MapFilters()) if catalog_system else [],
         "unmatched_names": cache(lambda: mentions.list_unmatched_names(MapFilters())),

@@ -75,10 +75,9 @@ def find(slug: str) -> Integration:
 
 
 def get_revision(integration: Integration, version: str) -> Revision:
-    """Return the revision with this version, or the newest one if `version` is empty."""
+    """Return the revision with this version, or the usual one if `version` is empty."""
     if not version:
-        assert integration.current is not None
-        return integration.current
+        return _get_usual_revision(integration)
     major, _, minor = version.partition(".")
     if parse_number(major) is None or parse_number(minor) is None:
         raise Http404(f"There is no version {version!r}.")
@@ -88,16 +87,23 @@ def get_revision(integration: Integration, version: str) -> Revision:
 
 
 def get_version(integration: Integration, name: str) -> Version:
-    """Return the version with this name, which may also be a text that was only reviewed. The default is the newest
+    """Return the version with this name, which may also be a text that was only reviewed. The default is the usual
     one.
     """
     if not name:
-        assert integration.current is not None
-        return to_version(integration.current)
+        return to_version(_get_usual_revision(integration))
     named_version = find_version(integration, name)
     if named_version is None:
         raise Http404(f"There is no version {name!r}.")
     return named_version
+
+
+def _get_usual_revision(integration: Integration) -> Revision:
+    """Return the newest revision. A retired integration's draft will never apply, so that gets its signed one."""
+    if integration.state == Integration.State.RETIRED and integration.in_force:
+        return integration.in_force
+    assert integration.current is not None
+    return integration.current
 
 
 def build_head_context(

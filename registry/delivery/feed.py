@@ -116,14 +116,19 @@ class Feed(threading.Thread):
         marks = release_loading.read_marks(database)
         if time.monotonic() >= self.reload_due_at or not self._continues_state(marks):
             return self._reload(database, now, turn)
-        new_releases = tuple(self._read_newer(database, marks))
-        tokens = release_loading.read_tokens(database) if marks.tokens != self.state.marks.tokens else None
+        new_releases = list(self._read_newer(database, marks))
+        releases = {(release.environment, release.integration): release for release in new_releases}
+        tokens = None
+        if marks.tokens != self.state.marks.tokens:
+            tokens = release_loading.read_tokens(database)
+            for release in release_loading.read_newly_retired(database, (self.state.releases | releases).values()):
+                releases[release.environment, release.integration] = release
+                new_releases.append(release)
+            self.state.tokens = tokens
         self.is_unsaved |= marks != self.state.marks
         self.state.marks = marks
-        self.state.releases |= {(release.environment, release.integration): release for release in new_releases}
-        if tokens is not None:
-            self.state.tokens = tokens
-        return Change(turn, now, get_numbers(marks), _prepare_all(new_releases), (), tokens)
+        self.state.releases |= releases
+        return Change(turn, now, get_numbers(marks), _prepare_all(sort_releases(new_releases)), (), tokens)
 
     def _reload(self, database: Database, now: float, turn: int) -> Change:
         before = self.state

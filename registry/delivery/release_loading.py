@@ -1,12 +1,13 @@
 """Reads the settings in force from PostgreSQL, either all or only newer ones. Uses SQL without the Django models.
 
 Release numbers are committed in order, because their counter row is locked while releasing. The same applies to the
-number that increases with each change of a token. So no lower number can appear after a higher one was read.
+number that increases with each change of a token, and with each retirement. So no lower number can appear after a
+higher one was read.
 """
 
 import contextlib
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import psycopg
@@ -31,7 +32,7 @@ TOKENS = """
 _PARTIES = """ARRAY(
     SELECT DISTINCT party.system_slug FROM registry_indexedparty party WHERE party.revision_id = release.revision_id)"""
 _COLUMNS = f"""environment.slug, integration.slug, release.number, release.epoch, release.sha256, release.key_id,
-    release.signature, {_PARTIES}"""
+    release.signature, {_PARTIES}, integration.state = 'retired'"""
 IN_FORCE = f"""
     SELECT {_COLUMNS}, release.id FROM registry_integration integration CROSS JOIN registry_environment environment
     CROSS JOIN LATERAL (
@@ -40,6 +41,7 @@ IN_FORCE = f"""
         ORDER BY newest.number DESC LIMIT 1
     ) release
 """  # noqa: S608 - our own text
+RETIRED = "SELECT slug FROM registry_integration WHERE state = 'retired'"
 BODIES = "SELECT id, body FROM registry_release WHERE id = ANY(%s)"
 NEWER = f"""
     SELECT {_COLUMNS}, release.body FROM registry_release release
@@ -103,6 +105,13 @@ def read_tokens(database: Database) -> tuple[TokenRow, ...]:
     return tuple(TokenRow(row[0], row[1], row[2], row[3], float(row[4])) for row in rows)
 
 
+def read_newly_retired(database: Database, releases: Iterable[Release]) -> list[Release]:
+    """Return those releases, now marked, whose integration has been retired since they were read."""
+    slugs = {slug for (slug,) in database.execute(RETIRED)}
+    unmarked = [release for release in releases if release.integration in slugs and not release.is_retired]
+    return [replace(release, is_retired=True) for release in unmarked]
+
+
 def read_newer(database: Database, environment: str, above: int, up_to: int) -> list[Release]:
     """Return all releases of an environment with a number above `above`, up to `up_to`."""
     return [_build_release(row, bytes(row[-1])) for row in database.execute(NEWER, [environment, above, up_to])]
@@ -146,8 +155,10 @@ def note_use(database: Database, ids: Iterable[int]) -> None:
 
 
 def _build_release(row: tuple[Any, ...], body: bytes) -> Release:
-    environment, integration, number, epoch, sha256, key_id, signature, parties = row[:8]
-    return Release(environment, integration, number, epoch, sha256, body, key_id, signature, frozenset(parties))
+    environment, integration, number, epoch, sha256, key_id, signature, parties, is_retired = row[:9]
+    return Release(
+        environment, integration, number, epoch, sha256, body, key_id, signature, frozenset(parties), is_retired
+    )
 
 
 def _find_known_body(row: tuple[Any, ...], state: FeedState) -> bytes | None:

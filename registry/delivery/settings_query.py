@@ -12,7 +12,7 @@ _HOLDER = """
         token.revoked_at IS NULL AND (token.expires_at IS NULL OR token.expires_at > now()),
         token.last_used_at IS NULL OR token.last_used_at < now() - make_interval(secs => %(precision)s),
         system.slug, environment.slug, release.integration, release.number, release.sha256, release.body,
-        release.key_id, release.signature,
+        release.key_id, release.signature, release.is_retired,
         (SELECT number FROM registry_releasecounter counter WHERE counter.environment_id = token.environment_id)
     FROM registry_token token
     LEFT JOIN registry_system system ON system.id = token.system_id
@@ -23,7 +23,7 @@ _HOLDER = """
 _RELEASE = """
     LEFT JOIN LATERAL (
         SELECT integration.slug AS integration, newest.number, newest.sha256, newest.body,
-            newest.key_id, newest.signature
+            newest.key_id, newest.signature, integration.state = 'retired' AS is_retired
         FROM registry_integration integration
         CROSS JOIN LATERAL (
             SELECT release.number, release.sha256, release.body, release.revision_id,
@@ -59,6 +59,7 @@ class ServedRelease:
     body: bytes
     key_id: str
     signature: str
+    is_retired: bool
 
     @property
     def etag(self) -> str:
@@ -83,6 +84,10 @@ class Grant:
     @property
     def newest_number(self) -> int:
         return max((release.number for release in self.releases), default=0)
+
+    @property
+    def retired(self) -> list[str]:
+        return [release.integration for release in self.releases if release.is_retired]
 
 
 def load_grant(digest: str, integration: str) -> Grant | None:
@@ -118,7 +123,7 @@ def _query_grant(statement: str, **params: str) -> Grant | None:
         return None
     token_id, is_service, is_valid, use_is_due, system, environment = rows[0][:6]
     releases = tuple(
-        ServedRelease(row[6], row[7], row[8], bytes(row[9]), row[10], row[11]) for row in rows if row[6] is not None
+        ServedRelease(row[6], row[7], row[8], bytes(row[9]), *row[10:13]) for row in rows if row[6] is not None
     )
-    counter = rows[0][12]
+    counter = rows[0][13]
     return Grant(token_id, is_service, is_valid, use_is_due, system or "", environment or "", releases, counter or 0)

@@ -54,6 +54,7 @@ class Scope:
     environment: str
     releases: dict[str, tuple[int, bytes]] = field(default_factory=dict)
     """The number and body of each release, by integration."""
+    retired: set[str] = field(default_factory=set)
     responses: dict[bytes, PreparedResponse] = field(default_factory=dict)
     """The prepared responses, by request path."""
     grants: list[Grant] = field(default_factory=list)
@@ -64,16 +65,20 @@ class Scope:
         response = self.responses.get(path)
         if response is None and path == b"/api/v1/settings":
             bodies = ((name, number, body) for name, (number, body) in self.releases.items())
-            response = self.responses[path] = prepare_document(self.system, self.environment, bodies)
+            response = self.responses[path] = prepare_document(self.system, self.environment, bodies, self.retired)
         return response
 
     def put(self, release: Release, response: PreparedResponse) -> None:
         self.releases[release.integration] = (release.number, release.body)
+        self.retired.discard(release.integration)
+        if release.is_retired:
+            self.retired.add(release.integration)
         self.responses[response.path] = response
         self.responses.pop(b"/api/v1/settings", None)
 
     def drop(self, integration: str) -> None:
         if self.releases.pop(integration, None):
+            self.retired.discard(integration)
             self.responses.pop(f"/api/v1/settings/{integration}".encode(), None)
             self.responses.pop(b"/api/v1/settings", None)
 

@@ -11,6 +11,8 @@ CACHING = {
     "Cache-Control": "private, max-age=0, no-transform, stale-if-error=86400",
     "Vary": "Authorization",
 }
+MAX_RETIRED_NAMES = 20
+"""Proxies refuse a response with long headers."""
 OK = b"HTTP/1.1 200 OK\r\n"
 NOT_MODIFIED = b"HTTP/1.1 304 Not Modified\r\n"
 
@@ -29,6 +31,7 @@ class Release:
     signature: str
     parties: frozenset[str]
     """The systems that may read the release."""
+    is_retired: bool = False
 
     @property
     def etag(self) -> str:
@@ -55,19 +58,22 @@ class PreparedResponse:
 
 def prepare_release(release: Release) -> PreparedResponse:
     path = f"/api/v1/settings/{release.integration}"
-    headers = build_headers(release.etag, key_id=release.key_id, signature=release.signature)
+    retired = [release.integration] if release.is_retired else []
+    headers = build_headers(release.etag, key_id=release.key_id, signature=release.signature, retired=retired)
     hint = {"integration": release.integration, "release": release.number, "etag": release.etag}
     event = f"event: release\nid: {release.number}\ndata: {json.dumps(hint, separators=(',', ':'))}\n\n"
     return _prepare(path, release.number, release.etag, headers, release.body, encode_chunk(event.encode()))
 
 
-def prepare_document(system: str, environment: str, releases: Iterable[tuple[str, int, bytes]]) -> PreparedResponse:
+def prepare_document(
+    system: str, environment: str, releases: Iterable[tuple[str, int, bytes]], retired: Iterable[str] = ()
+) -> PreparedResponse:
     """Return the response with all releases of a system, given as (integration, number, body)."""
     sorted_releases = sorted(releases)
     body = build_document(system, environment, [(integration, body) for integration, _, body in sorted_releases])
     newest = max((number for _, number, _ in sorted_releases), default=0)
     etag = compute_document_etag(newest, body)
-    return _prepare("/api/v1/settings", newest, etag, build_headers(etag), body, b"")
+    return _prepare("/api/v1/settings", newest, etag, build_headers(etag, retired=retired), body, b"")
 
 
 def build_document(system: str, environment: str, bodies: Iterable[tuple[str, bytes]]) -> bytes:
@@ -80,17 +86,26 @@ def compute_document_etag(newest: int, body: bytes) -> str:
     return f'"{newest}-{hashlib.sha256(body).hexdigest()}"'
 
 
-def build_headers(etag: str, *, key_id: str = "", signature: str = "") -> dict[str, str]:
+def build_headers(etag: str, *, key_id: str = "", signature: str = "", retired: Iterable[str] = ()) -> dict[str, str]:
     """Return the headers of a response. The signature covers the body's bytes, if they were signed as a whole."""
-    signature_headers = {"X-Settings-Key-Id": key_id, "X-Settings-Signature": signature} if signature else {}
-    return {"ETag": etag, **CACHING, **signature_headers}
+    headers = {"ETag": etag, **CACHING}
+    if signature:
+        headers |= {"X-Settings-Key-Id": key_id, "X-Settings-Signature": signature}
+    if retired_names := sorted(retired)[:MAX_RETIRED_NAMES]:
+        headers["X-Settings-Retired"] = ", ".join(retired_names)
+    return headers
+
+
+def drop_signature(headers: Mapping[str, str]) -> dict[str, str]:
+    """Return the headers for 304, which has no body to sign."""
+    return {name: text for name, text in headers.items() if name not in ("X-Settings-Key-Id", "X-Settings-Signature")}
 
 
 def _prepare(
     path: str, number: int, etag: str, headers: Mapping[str, str], body: bytes, event: bytes
 ) -> PreparedResponse:
     head = encode_headers({"Content-Type": "application/json", "Content-Length": str(len(body)), **headers}) + b"\r\n"
-    unchanged = encode_headers(build_headers(etag)) + b"\r\n"
+    unchanged = encode_headers(drop_signature(headers)) + b"\r\n"
     return PreparedResponse(path.encode(), number, etag.encode(), head + body, head, unchanged, event)
 
 

@@ -13,6 +13,7 @@ from registry.models import (
     Integration,
     Observation,
     Review,
+    Revision,
 )
 from registry.models.monitoring import measurements
 from registry.models.monitoring.observations import DETOUR
@@ -51,7 +52,19 @@ def list_retirement_warnings(integration: Integration) -> list[str]:
 
 
 def describe_retirement_endings(integration: Integration) -> list[str]:
-    return [notes.describe_ending(ending).headline for ending in plan_retirement(load_state(integration))]
+    """Say what is under way, and what becomes of it."""
+    state = load_state(integration)
+    sentences = [notes.describe_ending(ending).headline for ending in plan_retirement(state)]
+    for current in state.environments.values():
+        if override := current.override:
+            sentences.append(
+                f"{override.begun_by.name}’s override in {current.environment.name} runs on until "
+                f"{override.expires_at:%d %B, %H:%M} UTC: “{override.reason}”"
+            )
+    draft = integration.current
+    if draft and draft.state == Revision.State.DRAFT:
+        sentences.append(f"The draft {draft.version} stays in the history, and can never be approved.")
+    return sentences
 
 
 def _check_observed_use(integration: Integration) -> list[Check]:

@@ -242,7 +242,7 @@ class Registry(Serving):
         if forced_status is not None or release is None:
             request.send(status, b'{"title": "no"}', {"Content-Type": "application/problem+json"})
         elif status == 304:
-            request.send(304, headers={"ETag": release.etag})
+            request.send(304, headers={"ETag": release.etag, **release.more})
         elif release.truncate:
             request.close_connection = True
             half = release.body[: len(release.body) // 2]

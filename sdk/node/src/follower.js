@@ -32,6 +32,7 @@ class Follower {
   #savedFingerprint = "";
   #cacheAwaitsToken = false;
   #isConfirmed = false;
+  #isRetired = false;
   #loaded;
   /** @type {PromiseWithResolvers<void>} resolved when the registry has been asked once */
   #ready = Promise.withResolvers();
@@ -73,8 +74,12 @@ class Follower {
     try {
       if (this.#cacheAwaitsToken) await this.#remote.token.value().then(() => this.#loadCache());
       const { name } = this.integration;
-      const { signedRelease, clockOffsetMs } = await this.#remote.fetchRelease(name, this.#current?.etag);
+      const { signedRelease, clockOffsetMs, isRetired } = await this.#remote.fetchRelease(name, this.#current?.etag);
       this.isServed = true;
+      if (isRetired && !this.#isRetired) {
+        this.#isRetired = true;
+        this.integration.warn("the integration is retired, so stop using it. Its last settings still apply");
+      }
       if (signedRelease) await this.#receive(signedRelease, clockOffsetMs);
       else if (this.#savedFingerprint !== this.#remote.token.fingerprint) await this.#save(clockOffsetMs);
       this.override.confirm(clockOffsetMs);

@@ -63,7 +63,7 @@ class Remote {
   /**
    * Returns the release in force unless the ETag is current, and how far the registry's clock is ahead of this one.
    * @param {string} integration @param {string | undefined} etag
-   * @returns {Promise<{ signedRelease?: SignedRelease, clockOffsetMs?: number }>}
+   * @returns {Promise<{ signedRelease?: SignedRelease, clockOffsetMs?: number, isRetired: boolean }>}
    */
   fetchRelease(integration, etag) {
     return this.request(
@@ -72,14 +72,15 @@ class Remote {
       async (response) => {
         const date = Date.parse(response.headers.get("date") ?? "");
         const clockOffsetMs = date ? date - Date.now() : undefined;
-        if (response.status === 304 && etag) return { clockOffsetMs };
+        const isRetired = response.headers.has("x-settings-retired");
+        if (response.status === 304 && etag) return { clockOffsetMs, isRetired };
         const signedRelease = {
           body: await readJsonBytes(response),
           keyId: response.headers.get("x-settings-key-id") ?? "",
           signature: response.headers.get("x-settings-signature") ?? "",
           origin: this.origin,
         };
-        return { signedRelease, clockOffsetMs };
+        return { signedRelease, clockOffsetMs, isRetired };
       },
     );
   }

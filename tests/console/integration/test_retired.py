@@ -3,7 +3,9 @@
 import pytest
 
 from registry.models import Person
+from registry.services.accounts import tokens
 from registry.services.authoring import lifecycle, revisions
+from registry.services.live import overrides
 from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG, send_report
 
@@ -48,3 +50,34 @@ def test_connect_a_service_says_that_it_is_retired(approved, ann):
     assert sentence not in text(browser.get(f"{OVERVIEW}live/connect/"))
     lifecycle.retire(approved, by=ann, reason=REASON)
     assert sentence in text(browser.get(f"{OVERVIEW}live/connect/"))
+
+
+@pytest.mark.slow
+def test_retiring_names_the_draft_and_the_override_and_then_shows_what_was_signed(approved, ann, oncall, catalog):
+    draft = revisions.start_draft(approved, by=ann)
+    document = draft.document | {"overview": draft.document["overview"] | {"purpose": "Never signed."}}
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    patch = {"contracts": {"payments-api": {"retry": {"max_retries": 0}}}}
+    overrides.begin(approved, catalog.environments["production"], patch=patch, reason="Drill", by=oncall)
+    assert "End override in Production" in text(sign_in(oncall).get(f"{OVERVIEW}live/"))
+    browser = sign_in(ann)
+    question = text(browser.get(f"{OVERVIEW}retire/"))
+    assert "The draft 1.1 stays in the history" in question
+    assert f"{oncall.name}’s override in Production runs on until" in question
+
+    lifecycle.retire(approved, by=ann, reason=REASON)
+    design = text(browser.get(f"{OVERVIEW}design/"))
+    assert ("Never signed." in design, "1.1 draft" in design) == (False, False)
+    assert "Never signed." in text(browser.get(f"{OVERVIEW}design/?revision=1.1"))
+
+
+@pytest.mark.slow
+def test_a_system_that_still_fetches_settings_is_not_free_to_switch_off(approved, ann, ada, catalog, client):
+    lifecycle.retire(approved, by=ann, reason=REASON)
+    system, production = catalog.systems["order-service"], catalog.environments["production"]
+    _, secret = tokens.issue_service(name="orders", system=system, environment=production, by=ada)
+    browser = sign_in(ann)
+    assert "it can be switched off" in text(browser.get("/systems/order-service/"))
+    client.get(f"/api/v1/settings/{SLUG}", headers={"Authorization": f"Bearer {secret}"})
+    page = text(browser.get("/systems/order-service/"))
+    assert ("It still asks for settings" in page, "switched off" in page) == (True, False)

@@ -12,6 +12,7 @@ from django.utils import timezone
 
 from registry.models import Integration, Person, Release, Token
 from registry.services.accounts import tokens
+from registry.services.authoring import lifecycle
 from registry.services.live import releases
 from tests import database
 from tests.api.conftest import TokenFactory
@@ -74,6 +75,24 @@ def test_the_front_and_django_agree_byte_by_byte(
             expected.pop("content-length", None)
             headers.pop("content-length", None)
         assert drop_varying_headers(headers) == drop_varying_headers(expected), path
+
+
+def test_a_retirement_adds_a_header_and_leaves_the_body(front, release, token, client, ann):
+    def read_all():
+        front.wait_for_sync()
+        answers = []
+        for path in (ADDRESS, ALL):
+            for conditional in ({}, {"If-None-Match": "*"}):
+                status, headers, body = front.query(build_request(path, token[1], **conditional))
+                django = client.get(path, headers={"Authorization": f"Bearer {token[1]}", **conditional})
+                assert django.headers.get("X-Settings-Retired") == headers.get("x-settings-retired")
+                answers.append((status, headers["etag"], body, headers.get("x-settings-retired")))
+        return answers
+
+    before = read_all()
+    assert [answer[-1] for answer in before] == [None] * 4
+    lifecycle.retire(release.integration, by=ann, reason="Replaced.")
+    assert read_all() == [(*answer[:-1], "orders-to-payments") for answer in before]
 
 
 def test_authentication_errors_match_django(front: Front, release: Release, ann: Person, client: Client) -> None:

@@ -28,6 +28,25 @@ def the_etag_is_sent_and_304_changes_nothing(bench: Bench) -> None:
     assert bench.state()["release"] == 1
 
 
+@case("settings", "warnings")
+def a_retirement_is_logged_once(bench: Bench) -> None:
+    def count_warnings() -> int:
+        return sum("the integration is retired" in warning for warning in bench.state()["warnings"])
+
+    release = bench.publish(1)
+    bench.start()
+    bench.listening()
+    assert count_warnings() == 0
+    release.more["X-Settings-Retired"] = INTEGRATION
+    bench.registry.cut_streams()
+    bench.wait_until(5, lambda: count_warnings() > 0, "a warning after 304")
+    bench.listening()
+    bench.registry.serve(replace(bench.registry.release(2), more=release.more))
+    bench.registry.cut_streams()
+    bench.wait_until(5, lambda: bench.state()["release"] == 2, "release 2")
+    assert count_warnings() == 1
+
+
 @case("settings")
 def a_change_is_obeyed_within_a_second(bench: Bench) -> None:
     bench.obey()

@@ -95,6 +95,7 @@ class Remote(forks.ForkAware):
         self.answer_date: float | None = None
         """The registry's time at its last answer to `settings`, in seconds since 1970."""
         self._logged_warnings: set[str] = set()
+        self._logged_retirements: set[str] = set()
         self.shares: dict[str, Any] = {}
         """The shares of limits in the answer to the last report, by integration and contract."""
         # No compression, because proxies that compress responses remove or change the ETag.
@@ -121,6 +122,9 @@ class Remote(forks.ForkAware):
         status, response_headers, body = self._get(f"api/v1/settings/{quote(integration, safe='')}", headers)
         date = parsedate_tz(response_headers.get("Date", ""))
         self.answer_date = mktime_tz(date) if date and date[0] <= MAXYEAR else None
+        if "X-Settings-Retired" in response_headers and integration not in self._logged_retirements:
+            self._logged_retirements.add(integration)
+            log.warning("%s: the integration is retired, so stop using it. Its last settings still apply", integration)
         if status == 304 and etag:
             return None
         if status == 404 and not _is_page(response_headers, body):

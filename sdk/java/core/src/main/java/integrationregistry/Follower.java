@@ -40,6 +40,7 @@ final class Follower {
   private final Backoff backoff = new Backoff();
   private Map<String, String> keys;
   private volatile String etag;
+  private boolean isRetired;
   private String origin;
   private StoredRelease inUse;
   private String savedFingerprint = "";
@@ -77,6 +78,10 @@ final class Follower {
       }
       Remote.Answer answer = remote.fetchRelease(integration.name(), etag);
       isServed = true;
+      if (answer.isRetired() && !isRetired) {
+        isRetired = true;
+        LOG.warn("{}: the integration is retired, so stop using it. Its last settings still apply", integration.name());
+      }
       Duration clockOffset = answer.time() == null ? Duration.ZERO : Duration.between(Instant.now(), answer.time());
       if (answer.release().isPresent()) {
         receive(answer.release().get(), clockOffset);

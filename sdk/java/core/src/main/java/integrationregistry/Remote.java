@@ -37,7 +37,7 @@ final class Remote {
       _ -> new BoundedBody<>(BodySubscribers.ofByteArray(), System.nanoTime() + TIMEOUT.toNanos(), MAX_BODY_BYTES);
 
   /** The release in force, unless the ETag is current, and the registry's time, which may be null. */
-  record Answer(Optional<SignedRelease> release, Instant time) {}
+  record Answer(Optional<SignedRelease> release, Instant time, boolean isRetired) {}
 
   private final String origin;
   final Token token;
@@ -61,15 +61,16 @@ final class Remote {
   Answer fetchRelease(String integration, String etag) throws IOException, InterruptedException {
     HttpRequest.Builder request = request("settings/" + integration);
     var response = send(etag == null ? request : request.header("If-None-Match", etag), BOUNDED);
+    boolean isRetired = response.headers().firstValue("X-Settings-Retired").isPresent();
     if (response.statusCode() == 304 && etag != null) {
-      return new Answer(Optional.empty(), readDate(response));
+      return new Answer(Optional.empty(), readDate(response), isRetired);
     }
     var release = new SignedRelease(
         readJson(response),
         readHeader(response, "X-Settings-Key-Id"),
         readHeader(response, "X-Settings-Signature"),
         origin);
-    return new Answer(Optional.of(release), readDate(response));
+    return new Answer(Optional.of(release), readDate(response), isRetired);
   }
 
   private static Instant readDate(HttpResponse<?> response) {
