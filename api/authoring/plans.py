@@ -167,6 +167,17 @@ class ConfigurationChange(Shape):
     """A new token, or the secret of a new webhook. Only returned once, by `apply`."""
 
 
+class KeptFields(Shape):
+    """The values of an entry that stay, because its file leaves them out."""
+
+    subject: str = Field(examples=["teams[payments]"])
+    """The list and the key, for display."""
+    fields: list[str] = Field(examples=[["members"]])
+    """Their names. Fields that have their default aren't named."""
+    list: str
+    """The name of the list."""
+
+
 class ConfigurationProblem(Shape):
     """Why the configuration can't be applied."""
 
@@ -189,6 +200,8 @@ class ConfigurationPlan(Shape):
     """The entries that differ from the registry."""
     unchanged: int
     """The number of other entries."""
+    kept: list[KeptFields]
+    """What the registry has, but the entries in the files don't state."""
     problems: list[ConfigurationProblem]
     """If there are any, nothing can be applied."""
     state: str
@@ -277,9 +290,12 @@ def _serialize_plan(
         for change in plan.changes
     ]
     problems = [ConfigurationProblem(**asdict(problem)) for problem in plan.problems]
+    kept = [KeptFields.from_attributes(entry, list=entry.resource.name) for entry in plan.kept]
     return RecordPlan(
         items=[_serialize_step(step, request) for step in steps],
-        configuration=ConfigurationPlan(changes=changes, unchanged=plan.unchanged, problems=problems, state=plan.state),
+        configuration=ConfigurationPlan(
+            changes=changes, unchanged=plan.unchanged, kept=kept, problems=problems, state=plan.state
+        ),
     )
 
 

@@ -88,7 +88,7 @@ class EntryDetail(ResourceEndpoint):
         with transaction.atomic():
             lock_configuration()
             row = self.get_row(address)
-            fields = parse_entry(resource.entry, resource.complete(raw_fields, row, resource.entry.model_fields))
+            fields = parse_entry(resource.entry, resource.read_kept(row) | raw_fields)
             return Response(self.serialize(resource.write(fields, row, by=by).row))
 
     def delete(self, request: Request, **address: Any) -> Response:

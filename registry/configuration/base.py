@@ -92,8 +92,6 @@ class Resource[Row: models.Model]:
     """The column by which a URL identifies an entry."""
     fixed: ClassVar[tuple[str, ...]] = ("slug",)
     """Fields that can't be changed."""
-    kept_if_absent: ClassVar[tuple[str, ...]] = ()
-    """Fields that a file only changes if it has them, because something else may manage them."""
     has_secret: ClassVar[bool] = False
     deletion: ClassVar[str] = "delete"
     """What deleting an entry does."""
@@ -152,13 +150,12 @@ class Resource[Row: models.Model]:
             for name, about in (shape or self.entry).model_fields.items()
         }
 
-    def complete(self, raw_fields: Fields, row: Row, names: Iterable[str]) -> Fields:
-        """Add the row's values for those of the names that are absent."""
-        stored_fields = self.read(row)
-        return {name: stored_fields[name] for name in names} | raw_fields
+    def read_kept(self, row: Row) -> Fields:
+        """Return the values that stay if a file or a request leaves their fields out."""
+        return self.read(row)
 
     def drop_defaults(self, fields: Fields) -> Fields:
-        return {name: fields[name] for name, about in self.entry.model_fields.items() if fields[name] != about.default}
+        return {name: fields[name] for name in fields if fields[name] != self.entry.model_fields[name].default}
 
     def get_key(self, fields: Mapping[str, Any]) -> tuple[str, ...]:
         return tuple(fields[name] for name in self.key)

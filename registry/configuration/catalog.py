@@ -48,12 +48,16 @@ class Environments(Resource[Environment]):
     name = "environments"
     noun = "environment"
     entry = EnvironmentEntry
-    kept_if_absent = ("second_person", "second_person_above")
     require_writer = staticmethod(permissions.require_catalog_editor)
     delete = staticmethod(removal.delete_environment)
 
     def select(self) -> QuerySet[Environment]:
         return Environment.objects.select_related("promoted_from")
+
+    def list_differences(self, row: Environment, fields: Fields) -> list[str]:
+        """An environment always has a rule for the second person, so an empty one can't replace it."""
+        empty_names = {name for name in ("second_person", "second_person_above") if fields[name] in ("", None)}
+        return [name for name in super().list_differences(row, fields) if name not in empty_names]
 
     def save(self, arguments: Fields, row: Environment | None, *, by: Person) -> Saved[Environment]:
         # An installation that gets its first environment from a file or the API never sees the set-up page.
@@ -92,7 +96,6 @@ class Teams(Resource[Team]):
     name = "teams"
     noun = "team"
     entry = TeamEntry
-    kept_if_absent = ("leads", "members")
     require_writer = staticmethod(permissions.require_catalog_editor)
     delete = staticmethod(removal.delete_team)
 
@@ -133,7 +136,6 @@ class Systems(Resource[System]):
     name = "systems"
     noun = "system"
     entry = SystemEntry
-    kept_if_absent = ("custom_fields",)
     delete = staticmethod(removal.delete_system)
 
     def require_writer(self, by: Person) -> None:

@@ -1,6 +1,5 @@
 """Brokers, and the sources of dead letters."""
 
-from collections.abc import Iterable
 from typing import Annotated
 
 from django.db.models import QuerySet
@@ -184,10 +183,6 @@ class DeadLetterSources(Resource[DeadLetterSource]):
     key = ("environment", "broker", "place")
     address = "id"
     fixed = ("integration", "team", "environment", "broker", *PLACE_FIELDS)
-    kept_if_absent = (
-        *("destinations", "consumer_header", "attempts_header", "failed_at_header", "event_type_header"),
-        *("original_message_field", "is_original_base64", "original_key_field", "original_headers_field"),
-    )
     require_reader = staticmethod(permissions.require_broker_reader)
     require_writer = staticmethod(permissions.require_any_source_keeper)
     delete = staticmethod(removal.delete_source)
@@ -218,9 +213,9 @@ class DeadLetterSources(Resource[DeadLetterSource]):
             differences.remove("masked")
         return differences
 
-    def complete(self, raw_fields: Fields, row: DeadLetterSource, names: Iterable[str]) -> Fields:
+    def read_kept(self, row: DeadLetterSource) -> Fields:
         """The agreement to one mode doesn't cover another."""
-        return super().complete(raw_fields, row, (name for name in names if name != "agreed"))
+        return self.read(row) | {"agreed": False}
 
     def find_delay(self, fields: Fields, find_draft: FindDraft) -> str:
         if fields["integration"] is None:

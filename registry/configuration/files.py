@@ -48,7 +48,7 @@ class EntryLocation:
 
 @dataclass(frozen=True, slots=True)
 class FileEntry:
-    """An entry as it is written. One that is to be deleted only needs its key."""
+    """An entry as it is written. Only a new one needs more than its key."""
 
     place: EntryLocation
     raw_fields: Fields
@@ -125,7 +125,7 @@ def _read_entry(resource: Resource[Any], place: EntryLocation, raw_entry: Any) -
     try:
         parse_entry(resource.entry, raw_fields)
     except Invalid as error:
-        optional_names = resource.entry.model_fields.keys() - raw_fields.keys() - set(resource.key) if deletes else ()
+        optional_names = resource.entry.model_fields.keys() - raw_fields.keys() - set(resource.key)
         if problems := [problem for problem in error.problems if problem.path not in optional_names]:
             raise Invalid(problems) from None
     return FileEntry(place, raw_fields, tuple(part.strip() for part in resource.get_key(raw_fields)), deletes)

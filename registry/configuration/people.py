@@ -54,7 +54,6 @@ class People(Resource[Person]):
     key = ("username",)
     address = "username"
     fixed = ("username", "is_machine")
-    kept_if_absent = ("name", "email", "roles", "is_external", "is_active")
     deletion = "deactivate"
     require_reader = staticmethod(permissions.require_people_reader)
     require_writer = staticmethod(permissions.require_people_manager)

@@ -53,9 +53,23 @@ class Change:
         return _format_subject(self.resource, self.key)
 
 
+@dataclass(frozen=True, slots=True)
+class KeptFields:
+    """The fields that a file leaves out of an entry, and whose values aren't the default."""
+
+    resource: Resource[Any]
+    key: tuple[str, ...]
+    fields: list[str]
+
+    @property
+    def subject(self) -> str:
+        return _format_subject(self.resource, self.key)
+
+
 @dataclass(slots=True)
 class Plan:
     changes: list[Change] = field(default_factory=list)
+    kept: list[KeptFields] = field(default_factory=list)
     problems: list[FileProblem] = field(default_factory=list)
     unchanged: int = 0
 
@@ -115,7 +129,8 @@ def _compare_list(
             if not rows and first_place is not entry.place:
                 message = f"is also in {first_place.file}, line {first_place.line}"
                 raise Invalid([Problem("", message, "Keep one of the two.")])
-            change = _compare_entry(resource, entry, rows.pop(0) if rows else None)
+            row = rows.pop(0) if rows else None
+            change = _compare_entry(resource, entry, row)
         except Invalid as error:
             plan.problems.extend(_locate(error, entry.place, _format_subject(resource, entry.key)))
             continue
@@ -123,6 +138,8 @@ def _compare_list(
             plan.changes.append(change)
         else:
             plan.unchanged += 1
+        if kept_names := _list_kept_names(resource, entry, row):
+            plan.kept.append(KeptFields(resource, entry.key, kept_names))
     for key, rows in unmatched_rows.items() if prune else ():
         plan.changes.extend(
             Change(resource, key, list_place, row, None) for row in rows if not resource.is_deleted(row)
@@ -134,10 +151,16 @@ def _compare_entry(resource: Resource[Any], entry: FileEntry, row: Any) -> Chang
         return Change(resource, entry.key, entry.place, row, None) if row and not resource.is_deleted(row) else None
     if row is None:
         return Change(resource, entry.key, entry.place, None, parse_entry(resource.entry, entry.raw_fields))
-    fields = parse_entry(resource.entry, resource.complete(entry.raw_fields, row, resource.kept_if_absent))
+    fields = parse_entry(resource.entry, resource.read_kept(row) | entry.raw_fields)
     stored_fields = resource.read(row)
     before = {name: stored_fields[name] for name in resource.list_differences(row, fields)}
     return Change(resource, entry.key, entry.place, row, fields, before) if before else None
+
+
+def _list_kept_names(resource: Resource[Any], entry: FileEntry, row: Any) -> list[str]:
+    if row is None or entry.deletes:
+        return []
+    return [name for name in resource.drop_defaults(resource.read_kept(row)) if name not in entry.raw_fields]
 
 
 def _make_changes(changes: list[Change], find_draft: FindDraft, *, by: Person) -> list[FileProblem]:
@@ -167,9 +190,13 @@ def _make_change(change: Change, find_draft: FindDraft, *, by: Person) -> None:
     if change.row is None and (delay := resource.find_delay(change.fields, find_draft)):
         change.delay = delay
         return
+    old_fields = resource.read_kept(change.row) if change.row else {}
     saved = resource.write(change.fields, change.row, by=by)
     # The fields are read again, because those in the file may contain a secret.
     stored_fields = resource.read(saved.row)
+    # A service may change further fields, as when a new lead is no longer among the members.
+    new_fields = resource.read_kept(saved.row)
+    change.before |= {name: old_fields[name] for name in old_fields if old_fields[name] != new_fields[name]}
     names = change.before or resource.drop_defaults(stored_fields).keys() - resource.key
     change.after = {name: stored_fields[name] for name in stored_fields if name in names}
     change.secret = saved.secret

@@ -24,10 +24,13 @@ EXPLANATIONS = {
 
 
 def parse_entry(entry: type[Entry], raw_fields: Fields) -> Fields:
-    """Return all fields, with defaults for the absent ones. Raises Invalid."""
+    """Return all fields, with defaults for the absent ones. Null is the empty text, list or mapping. Raises Invalid."""
+    stated_fields = dict(raw_fields)
+    for name, about in entry.model_fields.items():
+        if about.default == "" and name in raw_fields and raw_fields[name] is None:
+            stated_fields[name] = ""
     try:
-        # Not lists, because a forgotten `members:` in a file would empty a team.
-        fields = null_collections.validate(entry, raw_fields, null_collections.MAPS).model_dump()
+        fields = null_collections.validate(entry, stated_fields).model_dump()
     except ValidationError as error:
         raise Invalid(_explain(entry, detail) for detail in error.errors()[:MAX_PROBLEMS]) from None
     if problems := list(_check_choices(entry, fields)):

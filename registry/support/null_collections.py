@@ -5,19 +5,18 @@ from typing import Any
 
 from pydantic import BaseModel, ValidationError
 
-MAPS: Mapping[str, type] = {"dict_type": dict}
-MAPS_AND_LISTS: Mapping[str, type] = {**MAPS, "list_type": list}
+KINDS: Mapping[str, type] = {"dict_type": dict, "list_type": list}
 """By the name of pydantic's error."""
 
 
-def validate[Model: BaseModel](model: type[Model], fields: Any, kinds: Mapping[str, type] = MAPS_AND_LISTS) -> Model:
+def validate[Model: BaseModel](model: type[Model], fields: Any) -> Model:
     """Replaces such nulls in `fields`. A valid body is only read once. Raises ValidationError."""
     try:
         return model.model_validate(fields)
     except ValidationError as error:
         for detail in error.errors(include_url=False):
-            if detail["input"] is None and detail["type"] in kinds:
-                _replace_null(fields, detail["loc"], kinds[detail["type"]]())
+            if detail["input"] is None and detail["type"] in KINDS:
+                _replace_null(fields, detail["loc"], KINDS[detail["type"]]())
     return model.model_validate(fields)
 
 

@@ -154,7 +154,7 @@ def test_lists_need_no_query_for_each_entry(admin, ada, name):
     [
         ("teams", {"member": []}, "member", "Did you mean members?"),
         ("teams", {"members": ["nobody"]}, "members", "Correct the name, or add the person."),
-        ("teams", {"members": None}, "members", "Write it as [first, second], or [] for none."),
+        ("teams", {"members": "cora"}, "members", "Write it as [first, second], or [] for none."),
         ("teams", {"slug": "Bad Name"}, "slug", "Use lower-case letters"),
         ("environments", {"position": 10**12}, "position", "Write a number from 0 to 1,000."),
         ("people", {"roles": ["approver"]}, "roles", "Did you mean approvers?"),
@@ -178,6 +178,12 @@ def test_invalid_fields_are_named_with_their_fix(admin, name, fields, pointer, f
 def test_posting_an_existing_slug_or_changing_one_is_refused(admin):
     assert admin.post("/api/v1/teams", {"slug": "payments", "name": "Other"}, JSON).status_code == 409
     assert admin.patch("/api/v1/teams/payments", {"slug": "pay"}, JSON).json()["detail"] == "slug: can't be changed"
+
+
+def test_a_patch_clears_a_field_like_a_file(admin):
+    admin.post("/api/v1/teams", CASES["teams"].fields | {"contact": "#search"}, JSON)
+    team = admin.patch("/api/v1/teams/search", {"members": None, "contact": None}, JSON).json()
+    assert (team["leads"], team["members"], team["contact"]) == (["cora"], [], "")
 
 
 def test_an_architect_adds_a_system_but_changes_none(catalog, ann, client_for):

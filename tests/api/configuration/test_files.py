@@ -106,7 +106,9 @@ def test_a_mistake_in_one_file_is_named_and_nothing_of_the_folder_is_saved(run):
         ("teams:\n- slug: a\n  name: A\n  lead: [cora]", 4, "teams.lead: is not a field. Did you mean leads?"),
         ("systems: []\nteam: []", 2, "team: is not a list of the configuration. Did you mean teams?"),
         ("teams:\n- slug: a\n  name: 2024", 3, "teams.name: is not text. Put it in quotes"),
-        ("teams:\n- slug: a", 2, "teams.name: is missing."),
+        ("teams:\n- slug: a", 2, "teams[a].name: is missing."),
+        ("teams:\n- name: A", 2, "teams.slug: is missing."),
+        ("teams:\n- slug: platform\n  is_platform:", 3, "teams.is_platform: is neither true nor false."),
         ("teams:\n- payments", 2, "teams: has an entry without fields."),
         ("teams:\n", 1, "teams: is not a list."),
         ("teams:\n- slug: a\n\tname: A", 3, "a tab indents this line"),
@@ -149,12 +151,19 @@ def test_a_plan_sends_no_invitation_and_shows_no_secret(send):
     assert list_actions(send("plan", text)) == []
 
 
-def test_absent_fields_get_their_default_but_members_and_deactivation_stay(send):
+def test_absent_fields_keep_their_values_and_null_clears(send):
     Person.objects.filter(username="ivy").update(is_active=False)
-    text = "teams: [{slug: platform, name: Platform}]\npeople: [{username: ivy}]"
-    [change] = send("apply", text)["configuration"]["changes"]
-    assert (change["before"], change["after"]) == ({"is_platform": True}, {"is_platform": False})
-    assert Team.objects.get(slug="platform").memberships.count() == 1
+    assert list_actions(send("apply", "teams: [{slug: platform}]\npeople: [{username: ivy}]")) == []
+    send("apply", "teams: [{slug: platform, leads: null, members: null}]")
+    team = Team.objects.get(slug="platform")
+    assert (team.is_platform, team.memberships.count()) == (True, 0)
+
+
+def test_the_plan_shows_a_field_that_follows_from_a_stated_one(send):
+    send("apply", "teams: [{slug: risk, name: Risk, members: [cora, paul]}]")
+    [change] = send("plan", "teams: [{slug: risk, leads: [cora]}]")["configuration"]["changes"]
+    assert change["before"] == {"leads": [], "members": ["cora", "paul"]}
+    assert change["after"] == {"leads": ["cora"], "members": ["paul"]}
 
 
 def test_entries_may_refer_to_later_ones(send):
@@ -170,7 +179,7 @@ def test_prune_deletes_only_from_the_lists_in_the_files(send):
 
 
 def test_an_outdated_plan_is_not_applied(send):
-    text = "teams: [{slug: payments, name: Pay}]"
+    text = "teams: [{slug: payments, name: Pay, contact: null}]"
     state = send("plan", text)["configuration"]["state"]
     Team.objects.filter(slug="payments").update(contact="#pay")
     assert send("apply", text, configuration_state=state)["status"] == 409

@@ -14,6 +14,7 @@ from .plans import format_value
 from .reports import printable
 
 Plan = dict[str, Any]
+MAX_KEPT_ENTRIES = 10
 
 
 def has_work(plan: Plan) -> bool:
@@ -21,12 +22,13 @@ def has_work(plan: Plan) -> bool:
 
 
 def describe(plan: Plan) -> Iterator[str]:
-    """Yield the changes field by field, then the problems and a total."""
+    """Yield the changes field by field, then what is kept, the problems and a total."""
     for change in plan["changes"]:
         yield printable(f"{change['subject']}: {change['action']}{'. ' if change['note'] else ''}{change['note']}")
         for name, after in change["after"].items():
             before = f"{format_value(change['before'][name])} -> " if name in change["before"] else ""
             yield printable(f"  {'~' if before else '+'} {name}: {before}{format_value(after)}")
+    yield from _describe_kept(plan["kept"])
     for problem in plan["problems"]:
         place = f"{problem['file']}:{problem['line']}"
         yield printable(f"{place}: error: {problem['path'] or 'file'}: {problem['message']} {problem['fix']}")
@@ -35,6 +37,13 @@ def describe(plan: Plan) -> Iterator[str]:
         f"Configuration: {len(plan['changes']) - waiting} to change, {plan['unchanged']} unchanged, "
         f"{waiting} waiting, {len(plan['problems'])} errors."
     )
+
+
+def _describe_kept(entries: list[dict[str, Any]]) -> Iterator[str]:
+    for entry in entries[:MAX_KEPT_ENTRIES]:
+        yield printable(f"{entry['subject']}: keeps what its file leaves out: {', '.join(entry['fields'])}")
+    if len(entries) > MAX_KEPT_ENTRIES:
+        yield f"Further entries that keep what their files leave out: {len(entries) - MAX_KEPT_ENTRIES}"
 
 
 def to_steps(plan: Plan, paths: list[str]) -> list[dict[str, Any]]:
