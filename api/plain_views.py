@@ -192,7 +192,8 @@ RECORD_SCHEMA = extend_schema(
     tags=["schemas"],
 )
 DIALECT_FILE = extend_schema(
-    description="Get the settings of an integration as a configuration file for a library or proxy.",
+    description="Get the settings of an integration as a configuration file for a library or proxy. It never has "
+    "the values of an override.",
     responses={
         (200, ANY_FILE): bytes,
         (200, "application/json"): OBJECT,

@@ -4,7 +4,8 @@
 - title: Live settings
   description: >-
     A service reads its signed timeouts, retries and circuit breakers with a service token, and reports what it uses.
-    Spring Cloud Config, OpenFeature and Envoy get the same settings in their own protocols.
+    Spring Cloud Config, OpenFeature and Envoy get the same settings in their own protocols. Files and Spring Cloud
+    Config get no overrides.
   operations:
     read_settings: Get the settings of an integration
     read_all_settings: Get all settings of your system

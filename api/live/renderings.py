@@ -10,12 +10,12 @@ from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats import dialects
 from registry.formats.dialects import Dialect, Rendering, neighbours
-from registry.services.live.streams import add_streams
+from registry.services.live.file_settings import add_streams, remove_override
 
 
 @settings_view
 def download(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
-    """Return the settings of an integration as a configuration file in this dialect."""
+    """Return the signed settings of an integration as a configuration file in this dialect."""
     resolved = _resolve(request, slug, dialect)
     if isinstance(resolved, HttpResponse):
         return resolved
@@ -77,7 +77,7 @@ def _resolve(
     if selected_dialect is None:
         fix = f"Valid values: {', '.join(option.name for option in dialects.DIALECTS)}."
         return problem_response(request, "not-found", "There is no such dialect.", fix=fix)
-    settings = add_streams(protocol_clients.parse_settings(release))
+    settings = add_streams(remove_override(protocol_clients.parse_settings(release)))
     contract = request.GET.get("contract", "")
     if contract and contract not in settings["contracts"]:
         return problem_response(request, "not-found", "These settings have no contract of that name.")

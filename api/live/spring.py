@@ -1,4 +1,7 @@
-"""Live settings in the format of a Spring Cloud Config server, for its existing clients."""
+"""Live settings in the format of a Spring Cloud Config server, for its existing clients.
+
+They only ask at a start or a refresh, so they get no overrides.
+"""
 
 import hashlib
 import json
@@ -18,6 +21,7 @@ from api.live import protocol_clients
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.design.record.characters import to_unicode_escapes
 from registry.formats.dialects import resilience4j
+from registry.services.live.file_settings import remove_override
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"
@@ -80,7 +84,7 @@ def _find_sources(grant: Grant, names: list[str]) -> list[Source]:
     selects all.
     """
     matching = [release for release in grant.releases if release.integration in names or grant.system in names]
-    parsed = [(release, protocol_clients.parse_settings(release)) for release in matching]
+    parsed = [(release, remove_override(protocol_clients.parse_settings(release))) for release in matching]
     name_counts = Counter(contract for _, settings in parsed for contract in settings["contracts"])
     return [
         Source(

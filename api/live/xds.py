@@ -17,7 +17,7 @@ from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats.dialects import envoy
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
-from registry.services.live.streams import add_streams
+from registry.services.live.file_settings import add_streams
 from registry.support.errors import Invalid
 
 TYPES = {"clusters": envoy.CLUSTER, "routes": envoy.ROUTES}

@@ -14,7 +14,7 @@ from console.requests import PageRequest
 from registry.delivery.document import compile_settings
 from registry.formats.dialects import DIALECTS, Dialect, find, neighbours
 from registry.models import Environment, Integration, Release
-from registry.services.live.streams import add_streams
+from registry.services.live.file_settings import add_streams, remove_override
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,8 +94,10 @@ def _select_settings(request: PageRequest, integration: Integration) -> ChosenSe
         release = issued.select_related("revision").order_by("-number").first()
         if release is not None:
             origin = f"version {release.revision.version}, as it is live"
+            if release.override_id:
+                origin = f"version {release.revision.version}, without the active override"
             settings = release.settings | {"integration": integration.slug, "content_hash": release.content_hash}
-            return ChosenSettings(environment, add_streams(settings), "", origin)
+            return ChosenSettings(environment, add_streams(remove_override(settings)), "", origin)
     revision = subject.get_revision(integration, version)
     settings = compile_settings(revision.record, environment.slug) | {"integration": integration.slug}
     return ChosenSettings(environment, settings, revision.version, f"version {revision.version}, as written")

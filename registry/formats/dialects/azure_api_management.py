@@ -30,15 +30,14 @@ def _render(targets: list[Target]) -> str:
     blocks = [SERVICE]
     for number, (contract, address) in enumerate(targets, 1):
         name = contract.name.replace(".", "_")
-        forced = contract.take_forced()
         backend = [
             f"url: '{address.origin}{address.safe_path}'",
             "protocol: 'http'",
-            *([] if forced else _build_breaker(contract)),
+            *_build_breaker(contract),
         ]
         blocks.append(_render_resource(f"provider{number}", "backends", name, backend))
         fragments = {
-            "inbound": _build_inbound(contract, name, is_open=forced == "open"),
+            "inbound": _build_inbound(contract, name),
             "backend": _build_forwarding(contract),
         }
         for section, fragment in fragments.items():
@@ -69,10 +68,8 @@ def _build_breaker(contract: Contract) -> list[str]:
     return [f"circuitBreaker: {{ rules: [{rule}] }}"]
 
 
-def _build_inbound(contract: Contract, backend: str, *, is_open: bool) -> Element:
+def _build_inbound(contract: Contract, backend: str) -> Element:
     fragment = Element("fragment")
-    if is_open:
-        SubElement(SubElement(fragment, "return-response"), "set-status", code="503", reason="Service Unavailable")
     for policy, name, period in LIMITS:
         if limit := take_limit(contract, name, "The count is approximate, and missing in the Consumption tier."):
             SubElement(

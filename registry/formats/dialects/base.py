@@ -226,13 +226,6 @@ class Contract:
             self.lose("retry.retry_on_statuses", f"Can't retry on {', '.join(others)}.")
         return [status for status in self.statuses if status in supported]
 
-    def take_forced(self) -> str | None:
-        """Return the state that an override forces. The other values of the circuit breaker then have no effect."""
-        forced: str | None = self.peek("circuit_breaker.forced")
-        if forced:
-            self.leave("circuit_breaker")
-        return forced
-
     def copy_without_retries(self) -> Contract:
         """Return the settings for calls that are sent once. The losses of the copy aren't reported."""
         retry = {"max_retries": 0, "delays_ms": [], "attempt_timeout_ms": self.peek("retry.attempt_timeout_ms")}

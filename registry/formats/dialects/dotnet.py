@@ -132,7 +132,6 @@ def _build_breaker(contract: Contract, attempt: int) -> dict[str, Any]:
     half_open_calls = contract.take("circuit_breaker.half_open_calls")
     if half_open_calls not in (None, 1):
         contract.lose("circuit_breaker.half_open_calls", "One trial call.")
-    contract.lose("circuit_breaker.forced", "Use CircuitBreakerManualControl in code.")
     contract.note_default("circuit_breaker.failure_percent", "Opens at 10 % of failures.")
     contract.note_default("circuit_breaker.minimum_calls", "Needs at least 100 calls.")
     contract.note_default("circuit_breaker.open_seconds", "Stays open for 5 s.", Severity.HINT)

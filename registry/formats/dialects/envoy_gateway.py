@@ -77,8 +77,6 @@ def _build_rate_limit(contract: Contract) -> dict[str, Any]:
 
 
 def _build_breaker(contract: Contract) -> dict[str, Any]:
-    if contract.take_forced() == "open":
-        return {"faultInjection": {"abort": {"httpStatus": 503, "percentage": 100}}}
     if (breaker := take_breaker(contract)) is None:
         return {}
     instead = f"Removes an instance after {breaker.failures:,} failures in a row, for longer each time."

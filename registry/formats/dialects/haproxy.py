@@ -22,7 +22,7 @@ def _render(targets: list[Target], *, has_unique_names: bool) -> str:
         return "# No contract over HTTP with an endpoint.\n"
     sections = _build_frontend([contract for contract, _ in targets], has_unique_names=has_unique_names)
     for contract, address in targets:
-        refusals = ["http-request return status 503"] if contract.take_forced() == "open" else []
+        refusals: list[str] = []
         contract.lose_part("circuit_breaker", "Has no breaker. Health checks can remove a server.")
         for counter, (name, period) in enumerate(PERIODS.items()):
             if limit := take_limit(contract, name, "Each HAProxy counts separately."):

@@ -181,10 +181,6 @@ def _is_in_mesh(address: Address) -> bool:
 
 def _build_action(contract: Contract, destination: dict[str, Any]) -> dict[str, Any]:
     route: dict[str, Any] = {"route": [{"destination": destination}]}
-    if contract.peek("circuit_breaker.forced") == "open":
-        contract.take("circuit_breaker.forced")
-        refusal = {"grpcStatus": "UNAVAILABLE"} if contract.protocol == "grpc" else {"httpStatus": 503}
-        route["fault"] = {"abort": {"percentage": {"value": 100}, **refusal}}
     retries = _build_retries(contract)
     if deadline_ms := contract.take_deadline_ms(is_retried=retries["attempts"] > 0):
         route["timeout"] = units.format_seconds(deadline_ms)
@@ -243,9 +239,6 @@ def _build_tls(address: Address) -> dict[str, Any]:
 def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
     percent = contract.peek("circuit_breaker.failure_percent")
     open_seconds = contract.take("circuit_breaker.open_seconds")
-    if contract.peek("circuit_breaker.forced") == "closed":
-        contract.leave("circuit_breaker")
-        return {}
     in_row = contract.take("circuit_breaker.consecutive_failures")
     if not percent and not in_row:
         return {}

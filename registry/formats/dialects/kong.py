@@ -40,12 +40,8 @@ def _build_service(contract: Contract) -> tuple[dict[str, Any], dict[str, Any]]:
         service |= _build_tls(contract, provider)
     service |= _build_retries(contract) | _build_timeouts(contract)
     service["routes"] = [{"name": contract.name, "hosts": [contract.name]}]
-    plugins = [{"name": "rate-limiting", "config": limit}] if (limit := _build_rate_limit(contract)) else []
-    if contract.peek("circuit_breaker.forced") == "open":
-        contract.take("circuit_breaker.forced")
-        plugins.append({"name": "request-termination", "config": {"status_code": 503}})
-    if plugins:
-        service["plugins"] = plugins
+    if limit := _build_rate_limit(contract):
+        service["plugins"] = [{"name": "rate-limiting", "config": limit}]
     target = f"{provider.in_url}:{provider.port}" if provider else ""
     upstream: dict[str, Any] = {"name": contract.name, "targets": [{"target": target}] if target else []}
     if checks := _build_health_checks(contract):
@@ -86,9 +82,6 @@ def _build_health_checks(contract: Contract) -> dict[str, Any]:
     """Return the health checks: passive ones remove a target, and only an active one can restore it."""
     percent = contract.peek("circuit_breaker.failure_percent")
     minimum = contract.peek("circuit_breaker.minimum_calls")
-    if contract.peek("circuit_breaker.forced") == "closed":
-        contract.leave("circuit_breaker")
-        return {}
     if not percent:
         return {}
     failures = min(255, max(1, -(-percent * (minimum or 10) // 100)))

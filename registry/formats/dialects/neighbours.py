@@ -3,7 +3,6 @@
 import hashlib
 from collections.abc import Iterable
 from dataclasses import replace
-from datetime import datetime
 
 from registry.design.record.findings import Severity
 
@@ -31,7 +30,7 @@ def write_file(
     only_contract: str = "",
     neighbours: Iterable[Settings] = (),
 ) -> Rendering:
-    """Return the file, whose differences include a running override, and how it collides with other files."""
+    """Return the file, whose differences include how it collides with other files."""
     if only_contract:
         contracts = {only_contract: settings["contracts"][only_contract]}
         settings = {**settings, "contracts": contracts, "only_contract": only_contract}
@@ -40,10 +39,6 @@ def write_file(
     else:
         rendering = dialect.write(settings)
     losses = list(rendering.losses)
-    if override := settings.get("override"):
-        end = f"{datetime.fromisoformat(override['expires_at']):%d %B, %H:%M} UTC"
-        instead = "The file keeps the override's values after that. Fetch it again then."
-        losses.insert(0, Loss("override", f"An override until {end}", instead, Severity.WARNING))
     if dialect.shares_names and not has_unique_names:
         losses.append(_describe_collision(settings, neighbours))
     if dialect.shares_names and dialect.beside_others:

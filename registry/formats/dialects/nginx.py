@@ -33,13 +33,10 @@ def _render_contract(contract: Contract) -> str:
     routes = list_routes(contract)
     policies = [[*limits, *_render_retries(route.contract), *_render_timeouts(route.contract)] for route in routes]
     server = _render_server(contract, provider) if provider else ""
-    is_forced_open = contract.peek("circuit_breaker.forced") == "open"
-    if is_forced_open:
-        contract.take("circuit_breaker.forced")
     if provider is None:
         return ""
     target = _render_target(contract, provider)
-    jumps = ["return 503;"] * is_forced_open
+    jumps = []
     locations = ""
     # A location can't be chosen by method or header, so each route but the last is an internal one.
     for number, (route, policy) in enumerate(zip(routes[:-1], policies, strict=False), 1):
@@ -118,9 +115,6 @@ def _render_server(contract: Contract, provider: Address) -> str:
     directive = f"server {provider.in_url}:{provider.port}"
     percent = contract.peek("circuit_breaker.failure_percent")
     open_seconds = contract.take("circuit_breaker.open_seconds")
-    if contract.peek("circuit_breaker.forced") == "closed":
-        contract.leave("circuit_breaker")
-        open_seconds = None
     if not open_seconds:
         # By default, nginx stops using one of several servers for 10 s after a single failure.
         return f"{directive} max_fails=0;"

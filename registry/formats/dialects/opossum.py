@@ -45,11 +45,6 @@ def _build_options(contract: Contract) -> dict[str, Any]:
     note_failures(contract, "Counts every error that your function throws, also for a 404. Set errorFilter in code.")
     if contract.take("circuit_breaker.half_open_calls") not in (None, 1):
         contract.lose("circuit_breaker.half_open_calls", "One trial call.")
-    if contract.peek("circuit_breaker.forced") == "closed":
-        contract.take("circuit_breaker.forced")
-        options["enabled"] = False
-    else:
-        contract.lose("circuit_breaker.forced", "Use breaker.open() in code.")
     if contract.peek("retry.max_retries") == 0:
         contract.handled |= {f"retry.{name}" for name in contract.peek("retry")} - {"retry.attempt_timeout_ms"}
     contract.lose_part("rate_limit", "Its capacity counts concurrent calls, not calls per period.")

@@ -31,10 +31,7 @@ class Breaker(NamedTuple):
 
 
 def take_breaker(contract: Contract) -> Breaker | None:
-    """Return the circuit breaker, unless it has no threshold or is forced closed."""
-    if contract.peek("circuit_breaker.forced") == "closed":
-        contract.take_forced()
-        return None
+    """Return the circuit breaker, unless it has no threshold."""
     if not contract.peek("circuit_breaker.failure_percent"):
         return None
     breaker = Breaker(

@@ -125,10 +125,6 @@ def build_breaker_properties(contract: Contract) -> dict[str, Any]:
         # By default, it also opens when calls succeed after more than 60 s.
         config.setdefault("slowCallDurationThreshold", units.format_simple(DAY_MS))
         config["permittedNumberOfCallsInHalfOpenState"] = _take_trials(contract, config["failureRateThreshold"] or 50)
-    if forced := contract.take("circuit_breaker.forced"):
-        config["initialState"] = {"open": "FORCED_OPEN"}.get(forced, "DISABLED")
-        instead = "Only new circuit breakers start in that state, since resilience4j 2.4; 2.3 ignores it."
-        contract.lose("circuit_breaker.forced", instead)
     return {name: value for name, value in config.items() if value is not None}
 
 

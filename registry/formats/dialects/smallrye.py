@@ -106,12 +106,6 @@ def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
     percent = contract.take("circuit_breaker.failure_percent")
     minimum = contract.take("circuit_breaker.minimum_calls")
     note_failures(contract, "Counts every exception, also for a 404. Name your client's exception for 4xx in skipOn.")
-    forced = contract.peek("circuit_breaker.forced")
-    if forced == "closed":
-        contract.take("circuit_breaker.forced")
-        yield "circuit-breaker.enabled", False
-    else:
-        contract.lose("circuit_breaker.forced", "Use CircuitBreakerMaintenance in code.")
     if percent:
         yield "circuit-breaker.failure-ratio", percent / 100
     if minimum:

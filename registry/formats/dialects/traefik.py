@@ -22,10 +22,9 @@ def _render(targets: list[Target]) -> str:
         name = contract.name.replace(".", "_")
         instead = "Tidies paths such as /a//b, unless the entry point has http.sanitizePath: false."
         contract.lose("endpoint", instead, Severity.HINT)
-        forced = contract.take_forced()
         kinds = {
             "rateLimit": _build_rate_limit(contract),
-            "circuitBreaker": {} if forced else _build_breaker(contract),
+            "circuitBreaker": _build_breaker(contract),
             "retry": _build_retry(contract),
         }
         chain = {f"{name}-{kind}": {kind: options} for kind, options in kinds.items() if options}
@@ -34,11 +33,10 @@ def _render(targets: list[Target]) -> str:
         if kinds["retry"] and not (repeats := take_repeats(contract)).is_unconditional:
             http["routers"] |= _split_router(name, http["routers"][name], repeats)
         http["middlewares"] |= chain
-        # A service without servers responds with 503.
-        servers = (
-            {} if forced == "open" else {"servers": [{"url": address.origin + address.safe_path, "preservePath": True}]}
-        )
-        http["services"][name] = {"loadBalancer": {**servers, "passHostHeader": False, "serversTransport": name}}
+        servers = [{"url": address.origin + address.safe_path, "preservePath": True}]
+        http["services"][name] = {
+            "loadBalancer": {"servers": servers, "passHostHeader": False, "serversTransport": name}
+        }
         http["serversTransports"][name] = _build_transport(contract)
     sections = {kind: section for kind, section in http.items() if section}
     return yaml.safe_dump({"http": sections}, sort_keys=False) if sections else "# No HTTP contract with an endpoint.\n"

@@ -51,8 +51,6 @@ def read_timeouts(contract: Contract, *supported: str) -> Values:
 
 
 def read_breaker(contract: Contract) -> Values:
-    if contract.take_forced() == "open":
-        return {"forcedOpen": True}
     names = ("failurePercent", "minimumCalls", "windowSeconds", "openSeconds", "halfOpenCalls")
     return dict(zip(names, take_breaker(contract) or (), strict=False))
 

@@ -46,7 +46,7 @@ def list_notes(plan: Plan) -> list[Note]:
         )
     if plan.objection is None:
         notes += [*_describe_override(plan), *_describe_rollout(plan), *_describe_schedule(plan)]
-        notes += [*_describe_cancellation(plan), *_describe_unapplied(plan)]
+        notes += [*_describe_cancellation(plan), *_describe_unapplied(plan), *_describe_unreached(plan)]
         notes += [*_describe_retry_lists(plan), *_describe_shorter_attempts(plan)]
         notes += [describe_remnant(remnant, plan.state.integration.slug) for remnant in plan.remnants]
         notes += map(describe_reverted_override, plan.reverted_overrides)
@@ -66,6 +66,12 @@ def _describe_unapplied(plan: Plan) -> Iterator[Note]:
         if not contract.traits.is_call and (not plan.step.patch or contract.name in plan.step.patch["contracts"]):
             advice = "An override only takes effect where the service's own code reads the value."
             yield Note(f"No SDK applies the settings of {contract.name}.", advice)
+
+
+def _describe_unreached(plan: Plan) -> Iterator[Note]:
+    if plan.step.action.creates_override:
+        detail = "Services that use them keep the signed values."
+        yield Note("An override doesn't reach generated files or Spring Cloud Config.", detail)
 
 
 def _describe_retry_lists(plan: Plan) -> Iterator[Note]:

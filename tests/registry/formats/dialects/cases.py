@@ -35,7 +35,6 @@ CASES = {
     "slow-call": Case({"timeouts": {"total_ms": 1_000}}, HANGS | {"status": 200}, [False], 1),
     "breaker": Case({"circuit_breaker": BREAKER}, FAILS, [False] * 5, 3),
     "breaker-without-minimum": Case({"circuit_breaker": BREAKER}, FAILS | {"status": 500}, [False] * 2, 1),
-    "forced": Case({"circuit_breaker": BREAKER}, {}, [False], 0),
     "limited": Case({"rate_limit": {"requests_per_minute": 2}}, {}, [True, True, False], 2),
 }
 
@@ -59,8 +58,6 @@ def check_cases(dialect, extra_cases):
             for name, case in cases.items()
         ]
         served = compile_settings(documents.parse({"contracts": contracts}), "production")
-        if "forced" in cases:
-            served["contracts"]["forced"]["circuit_breaker"]["forced"] = "open"
         calls, statuses = [(name, urls[name]) for name, case in cases.items() for _ in case.successes], list[int]()
         yield render(dialect, served).text, calls, statuses, providers
     results = iter(statuses)

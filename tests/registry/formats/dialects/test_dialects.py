@@ -16,7 +16,7 @@ from registry.design.record.policy import LIVE_PARTS
 from registry.design.rules import check
 from registry.formats.dialects import DIALECTS, Dialect, Rendering
 from registry.formats.dialects.base import NOT_FOR_LIBRARIES, WAIT_SETTINGS, Loss
-from tests.registry.design.rules.sample import CATALOG, SAMPLE, edit_sample
+from tests.registry.design.rules.sample import CATALOG, edit_sample
 from tests.registry.formats.dialects.rendering import (
     NEWER_SETTINGS,
     get_losses,
@@ -28,16 +28,12 @@ from tests.registry.formats.dialects.rendering import (
 from tests.strategies import records
 
 NAMES = [dialect.name for dialect in DIALECTS]
-FORCED = st.sampled_from([None, "open", "closed"])
 
 
 @pytest.mark.long("releases")
-@given(records(), FORCED)
-def test_any_record_is_written_in_every_dialect(record: DesignRecord, forced: str | None) -> None:
+@given(records())
+def test_any_record_is_written_in_every_dialect(record: DesignRecord) -> None:
     served = compile_settings(record, "production")
-    for contract in served["contracts"].values():
-        if forced:
-            contract["circuit_breaker"] = {**contract.get("circuit_breaker", {}), "forced": forced}
     before = copy.deepcopy(served)
     for dialect in DIALECTS:
         rendering = render(dialect.name, served)
@@ -263,30 +259,6 @@ def test_unset_minimum_is_reported_with_the_library_default() -> None:
 def test_a_name_with_dots_is_one_level() -> None:
     rendering = render_sample("resilience4j", {"contracts.0.name": "payments.api"})
     assert list(parse_yaml(rendering)["resilience4j"]["retry"]["instances"]) == ["[payments.api]"]
-
-
-@pytest.mark.parametrize(
-    ("name", "expected"),
-    [
-        ("envoy", "max_requests: 0"),
-        ("nginx", "return 503;"),
-        ("kong", "request-termination"),
-        ("istio", "httpStatus: 503"),
-        ("resilience4j", "initialState: FORCED_OPEN"),
-    ],
-)
-def test_forced_open_breaker_is_written_where_supported(name: str, expected: str) -> None:
-    served = compile_settings(documents.parse(SAMPLE), "production")
-    served["contracts"]["payments-api"]["circuit_breaker"]["forced"] = "open"
-    assert expected in render(name, served).text
-    assert expected not in render_sample(name).text
-
-
-@pytest.mark.parametrize("name", ["dotnet", "opossum", "smallrye"])
-def test_forced_open_breaker_is_a_loss_where_unsupported(name: str) -> None:
-    served = compile_settings(documents.parse(SAMPLE), "production")
-    served["contracts"]["payments-api"]["circuit_breaker"]["forced"] = "open"
-    assert "circuit_breaker.forced" in get_losses(render(name, served))
 
 
 def test_unsupported_protocol_is_reported() -> None:

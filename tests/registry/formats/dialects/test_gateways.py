@@ -22,8 +22,8 @@ pytestmark = pytest.mark.long("formats")
 @pytest.mark.parametrize(
     ("dialect", "extra_cases"),
     [
-        ("haproxy", "slow-attempt forced limited"),
-        ("traefik", "forced limited"),
+        ("haproxy", "slow-attempt limited"),
+        ("traefik", "limited"),
         ("spring-cloud-gateway", "slow-attempt breaker"),
     ],
 )
@@ -39,7 +39,7 @@ def test_the_gateway_follows_its_file(dialect, extra_cases, tmp_path):
 
 def test_the_breaker_of_traefik_opens(tmp_path):
     with (
-        check_cases("traefik", "forced breaker-without-minimum") as (text, calls, statuses, _),
+        check_cases("traefik", "breaker-without-minimum") as (text, calls, statuses, _),
         proxies.traefik(text, tmp_path) as proxy,
     ):
         statuses += [proxy.query(contract).status for contract, _ in calls]

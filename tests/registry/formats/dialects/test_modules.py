@@ -23,7 +23,7 @@ def has_waited(providers):
         ("p-retry", ""),
         ("got", "not-idempotent slow-attempt slow-call"),
         ("axios-retry", "not-idempotent slow-attempt slow-call"),
-        ("cockatiel", "slow-attempt slow-call breaker forced"),
+        ("cockatiel", "slow-attempt slow-call breaker"),
     ],
 )
 def test_node_libraries_follow_their_files(dialect, extra_cases, tmp_path):
@@ -48,7 +48,7 @@ def test_tenacity_follows_its_file():
 @pytest.mark.long("formats")
 @pytest.mark.parametrize(("dialect", "extra_cases"), [("failsafe-go", "limited"), ("gobreaker", "")])
 def test_go_libraries_follow_their_files(dialect, extra_cases, tmp_path):
-    with check_cases(dialect, f"slow-attempt slow-call breaker forced {extra_cases}") as (
+    with check_cases(dialect, f"slow-attempt slow-call breaker {extra_cases}") as (
         text,
         calls,
         statuses,

@@ -165,11 +165,3 @@ def test_istio_says_when_other_calls_lose_their_retries(is_forbidden):
     assert any(loss.path == "contracts[api].other_calls" for loss in rendering.losses) == is_forbidden
     # A port would also divert the calls to the Service's other ports.
     assert other_calls["route"] == [{"destination": {"host": "localhost"}}]
-
-
-@pytest.mark.parametrize("name", [dialect.name for dialect in DIALECTS])
-def test_a_file_with_an_override_says_when_to_fetch_it_again(name):
-    settings = build_settings("orders")
-    override = {"id": 1, "reason": "Slow", "expires_at": "2027-01-09T13:40:00Z"}
-    added = set(write(name, settings | {"override": override}).losses) - set(write(name, settings).losses)
-    assert [loss.stated_value for loss in added] == ["An override until 09 January, 13:40 UTC"]

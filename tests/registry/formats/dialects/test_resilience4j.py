@@ -16,13 +16,12 @@ from .rendering import render, retry_changes
 pytestmark = pytest.mark.long("formats")
 
 PROGRAM = Path(__file__).with_name("Resilience4j.java")
-CASES: dict[str, tuple[dict[str, Any], str]] = {
-    "full": ({"jitter": "full"}, ""),
-    "equal": ({"jitter": "equal"}, ""),
-    "none": ({"jitter": "none"}, ""),
-    "capped": ({"jitter": "full", "max_retries": 3, "max_delay_ms": 400}, ""),
-    "fixed": ({"jitter": "none", "strategy": "fixed"}, ""),
-    "forced": ({}, "open"),
+CASES: dict[str, dict[str, Any]] = {
+    "full": {"jitter": "full"},
+    "equal": {"jitter": "equal"},
+    "none": {"jitter": "none"},
+    "capped": {"jitter": "full", "max_retries": 3, "max_delay_ms": 400},
+    "fixed": {"jitter": "none", "strategy": "fixed"},
 }
 
 
@@ -32,10 +31,8 @@ def java_output(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]
     successes, and the range of each delay.
     """
     home = tmp_path_factory.mktemp("resilience4j")
-    for name, (retry, forced) in CASES.items():
+    for name, retry in CASES.items():
         served = compile_settings(documents.parse(edit_sample(retry_changes(retry))), "production")
-        if forced:
-            served["contracts"]["payments-api"]["circuit_breaker"]["forced"] = forced
         (home / f"{name}.yml").write_text(render("resilience4j", served).text)
     command = [
         jars.find_java(),
@@ -75,4 +72,3 @@ def test_breaker_opens_after_the_minimum_of_failures_but_not_after_slow_successe
     java_output: dict[str, list[str]],
 ) -> None:
     assert java_output["full"][1:3] == ["20", "CLOSED"]
-    assert java_output["forced"][1:3] == ["0", "FORCED_OPEN"]
