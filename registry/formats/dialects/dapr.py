@@ -4,14 +4,12 @@ from typing import Any
 
 import yaml
 
-from registry.design.record.durations import format_ms
 from registry.design.record.findings import Severity
 
 from . import units
 from .base import Contract, Dialect, Loss, Rendering, Settings, build_rendering, split_supported
 from .parts import take_breaker
-from .repeats import stop_unsafe_retries
-from .waits import take_jitter
+from .repeats import leave_out_retries
 
 
 def write(settings: Settings) -> Rendering:
@@ -22,7 +20,6 @@ def write(settings: Settings) -> Rendering:
             (contract.peek("consumer"), contract.peek("provider") or contract.short_name), contract
         )
         if first_contract is not contract:
-            first_contract.shadowed.append(contract)
             instead = f"Calls the same app as {first_contract.name}, whose policy applies to both."
             skipped.append(Loss(contract.pointer, contract.name, instead, Severity.WARNING))
     text = yaml.safe_dump_all(
@@ -33,14 +30,10 @@ def write(settings: Settings) -> Rendering:
 
 def _build_resource(contract: Contract, consumer: str | None, provider: str) -> dict[str, Any]:
     contract.lose_part("rate_limit", "Has no rate limit for outgoing calls.")
-    retry = _build_retry(contract)
-    attempt = contract.take("retry.attempt_timeout_ms")
-    if retry["maxRetries"]:
-        contract.lose("timeouts.total_ms", "No timeout for all attempts together.")
-    else:
-        attempt = contract.take_deadline_ms(is_retried=False)
+    leave_out_retries(contract)
+    attempt = contract.take_deadline_ms(is_retried=False)
     policies = (
-        ("retries", "retry", retry),
+        ("retries", "retry", {"maxRetries": 0}),
         ("timeouts", "timeout", attempt and units.format_simple(attempt)),
         ("circuitBreakers", "circuitBreaker", _build_breaker(contract)),
     )
@@ -54,27 +47,6 @@ def _build_resource(contract: Contract, consumer: str | None, provider: str) -> 
             "targets": {"apps": {provider: {use: contract.name for _, use, policy in policies if policy}}},
         },
     }
-
-
-def _build_retry(contract: Contract) -> dict[str, Any]:
-    """Use constant waits, because a resource can't set the first wait or the factor of exponential ones."""
-    stop_unsafe_retries(contract)
-    if not (retries := contract.take_retries()):
-        return {"maxRetries": 0}
-    if not contract.statuses:
-        contract.lose("retry.max_retries", "No retries: without a status to retry on, Dapr would retry every one.")
-        contract.leave("retry")
-        return {"maxRetries": 0}
-    if not contract.on_network_errors:
-        contract.note_difference("retry.retry_on_network_errors", "Always retries network errors.")
-    contract.note_default("retry.delays_ms", "Waits 5 s.")
-    waits = contract.take("retry.delays_ms") or [5_000]
-    wait = sum(waits) // len(waits)
-    if len(set(waits)) > 1:
-        contract.lose("retry.delays_ms", f"Waits {format_ms(wait)} each time.")
-    take_jitter(contract, "Dapr", "waits the full time", exact=("none",))
-    matching = {"httpStatusCodes": ",".join(map(str, contract.statuses))}
-    return {"policy": "constant", "duration": units.format_simple(wait), "maxRetries": retries, "matching": matching}
 
 
 def _build_breaker(contract: Contract) -> dict[str, Any]:

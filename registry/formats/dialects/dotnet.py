@@ -10,7 +10,7 @@ from registry.design.record.findings import Severity
 from registry.design.record.policy import DAY_MS
 
 from .base import HTTP_AND_GRPC, Contract, Dialect, make_writer
-from .operations import describe_operations, take_named_operations
+from .operations import describe_operations, name_operation_policies, take_named_operations
 from .parts import note_failures
 from .repeats import is_restricted, name_policies, read_operation_repeats
 from .units import format_timespan
@@ -29,10 +29,12 @@ def _render(contracts: list[Contract]) -> str:
         if is_restricted(contract) or contract.peek("retry.max_retries") == 0:
             _prevent_retry(sections[contract.name], contract)
         for operation in take_named_operations(contract):
-            section = _build_section(operation.contract)
-            if read_operation_repeats(contract, operation.settings).never or operation.contract.retries == 0:
-                _prevent_retry(section, operation.contract)
-            sections.setdefault(operation.contract.name, section)
+            is_never_repeated = bool(read_operation_repeats(contract, operation.settings).never)
+            for name, policy in name_operation_policies(contract, operation).items():
+                section = _build_section(policy)
+                if is_never_repeated or policy.retries == 0:
+                    _prevent_retry(section, operation.contract)
+                sections.setdefault(name, section)
         instead = f"Bind {contract.name}-<operation> to a client of its own, which has its own breaker and limiter."
         contract.lose("operations", instead, designed=describe_operations(contract))
     return json.dumps({"Resilience": sections}, indent=2) + "\n"

@@ -8,9 +8,8 @@ from registry.design.record.findings import Severity
 
 from . import units
 from .base import Contract, Dialect, make_writer
-from .parts import lose_daily_quota, note_envoy_buffer, take_breaker, take_limit
-from .repeats import stop_unsafe_retries
-from .waits import fit_curve, take_jitter
+from .parts import lose_daily_quota, take_breaker, take_limit
+from .repeats import leave_out_retries
 
 LIBRARY = "Envoy Gateway"
 
@@ -20,11 +19,10 @@ def _render(contracts: list[Contract]) -> str:
 
 
 def _build_policy(contract: Contract) -> dict[str, Any]:
-    retry = _build_retry(contract)
+    leave_out_retries(contract)
     spec = {
         "targetRefs": [{"group": "gateway.networking.k8s.io", "kind": "HTTPRoute", "name": contract.name}],
-        "retry": retry,
-        "timeout": _build_timeouts(contract, is_retried=bool(retry)),
+        "timeout": _build_timeouts(contract),
         "rateLimit": _build_rate_limit(contract),
         **_build_breaker(contract),
     }
@@ -36,32 +34,12 @@ def _build_policy(contract: Contract) -> dict[str, Any]:
     }
 
 
-def _build_retry(contract: Contract) -> dict[str, Any]:
-    stop_unsafe_retries(contract)
-    if not (retries := contract.take_retries()):
-        return {}
-    note_envoy_buffer(contract)
-    errors = ["connect-failure", "refused-stream", "reset"] if contract.on_network_errors else []
-    per_retry: dict[str, Any] = {}
-    if attempt := contract.take("retry.attempt_timeout_ms"):
-        per_retry["timeout"] = units.format_compound(attempt)
-    contract.note_default("retry.delays_ms", "Waits up to 25 ms, and twice as long each time, up to 250 ms.")
-    if backoff := fit_curve(contract, factor=2.0):
-        per_retry["backOff"] = {
-            "baseInterval": units.format_compound(backoff.first),
-            "maxInterval": units.format_compound(backoff.cap),
-        }
-        take_jitter(contract, "Envoy", "waits a random share of each delay", exact=("full",))
-    reasons = {"triggers": [*errors, "retriable-status-codes"], "httpStatusCodes": contract.statuses}
-    return {"numRetries": retries, "retryOn": reasons, "perRetry": per_retry}
-
-
-def _build_timeouts(contract: Contract, *, is_retried: bool) -> dict[str, Any]:
+def _build_timeouts(contract: Contract) -> dict[str, Any]:
     timeouts = {}
     contract.note_default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
     if connect := contract.take("timeouts.connect_ms"):
         timeouts["tcp"] = {"connectTimeout": units.format_compound(connect)}
-    if total := contract.take_deadline_ms(is_retried=is_retried):
+    if total := contract.take_deadline_ms(is_retried=False):
         timeouts["http"] = {"requestTimeout": units.format_compound(total)}
     else:
         contract.note_default("timeouts.total_ms", "Ends a call after 15 s.")
@@ -96,8 +74,8 @@ ENVOY_GATEWAY = Dialect(
     LIBRARY,
     ".yaml",
     "live",
-    "kubectl apply, beside an HTTPRoute with the contract's name. Retries and timeouts of that route take precedence. "
-    "For that route, it replaces the policy of the Gateway.",
+    "kubectl apply, beside an HTTPRoute with the contract's name. Retries come from that route, and its timeouts take "
+    "precedence. For that route, it replaces the policy of the Gateway.",
     make_writer(LIBRARY, _render),
     is_tested=False,
     beside_others="Replaces the Gateway's own BackendTrafficPolicy for this route, also its rate limits. To keep "

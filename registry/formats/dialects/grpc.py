@@ -10,14 +10,7 @@ from .base import Contract, Dialect, make_writer
 from .codes import list_codes, record_codes
 from .operations import take_operations
 from .parts import DEFAULT_MINIMUM_RETRIES
-from .repeats import (
-    describe_prohibition,
-    list_forbidden,
-    note_unchecked_key,
-    read_repeats,
-    stop_retries,
-    stop_unsafe_retries,
-)
+from .repeats import describe_prohibition, list_forbidden, read_operation_repeats, read_repeats, stop_retries
 from .streams import exempt_streams
 from .units import format_seconds
 from .waits import fit_curve, take_jitter
@@ -39,13 +32,12 @@ def _build_config(contract: Contract) -> dict[str, Any]:
     operations = take_operations(contract, lambda path: bool(METHOD_PATH.fullmatch(path)))
     unmatched = [settings for settings in list_forbidden(contract) if not METHOD_PATH.fullmatch(settings["path"])]
     for operation in operations:
-        stop_unsafe_retries(operation.contract)
-        if unmatched and operation.contract.peek("is_stream"):
+        is_safe = read_operation_repeats(contract, operation.settings).is_unconditional
+        may_be_forbidden = unmatched and operation.contract.peek("is_stream")
+        if operation.contract.peek("retry.max_retries") and (may_be_forbidden or not is_safe):
             stop_retries(operation.contract, describe_prohibition(contract))
-    if contract.retries and (unmatched or read_repeats(contract).never):
+    if contract.retries and (unmatched or not read_repeats(contract).is_unconditional):
         stop_retries(contract, describe_prohibition(contract))
-    elif contract.retries:
-        note_unchecked_key(contract)
     methods = {"": _build_method(contract, {})}
     for operation in operations:
         _, service, name = operation.path.split("/")

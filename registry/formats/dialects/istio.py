@@ -99,7 +99,7 @@ def _build_objects(host: str, group: list[Target]) -> Iterator[dict[str, Any]]:
     if len(entry.get("ports", ())) > 1:
         named_ports = sorted(ports.values())
     restricted_contracts = [
-        contract for contract, _ in group if list_forbidden(contract) or read_repeats(contract).never
+        contract for contract, _ in group if list_forbidden(contract) or not read_repeats(contract).is_unconditional
     ]
     for contract in restricted_contracts:
         instead = f"Also turns off Istio's default retries for calls to {host} outside the contracts."

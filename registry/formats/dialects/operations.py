@@ -8,7 +8,7 @@ from typing import Any
 from registry.design.record.findings import Severity
 
 from .base import Contract, Loss
-from .repeats import is_forbidden, limit_retries, read_operation_repeats, stop_retries
+from .repeats import NEEDS_KEY, is_forbidden, limit_retries, read_operation_repeats, split_policy, stop_retries
 
 PARAMETERS = re.compile(r"(?:\{[^{}/]*\})+")
 _PLAIN_PATH = re.compile(r"[A-Za-z0-9._~:/-]{1,200}")
@@ -77,6 +77,14 @@ def take_named_operations(contract: Contract) -> list[Operation]:
             stop_retries(operation.contract, "Not marked as idempotent")
     contract.operations = {name: own for name, own in contract.operations.items() if "_" not in name}
     return [operation for operation in operations if "_" not in operation.contract.name]
+
+
+def name_operation_policies(contract: Contract, operation: Operation) -> dict[str, Contract]:
+    """Return the policies of a named operation, like `name_policies` for a contract."""
+    repeats = read_operation_repeats(contract, operation.settings)
+    if repeats.with_key and operation.contract.peek("retry.max_retries"):
+        return split_policy(operation.contract, repeats, NEEDS_KEY)
+    return {operation.contract.name: operation.contract}
 
 
 def _name_operations(contract: Contract) -> dict[str, dict[str, Any]]:

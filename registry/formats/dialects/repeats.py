@@ -14,6 +14,7 @@ from .base import Contract, format_paths
 READS = ("GET", "HEAD", "OPTIONS")
 IDEMPOTENT_METHODS = (*READS, "PUT", "DELETE")
 METHODS = (*IDEMPOTENT_METHODS, "POST", "PATCH")
+NEEDS_KEY = "Writes are only idempotent with their key"
 _PLAIN_HEADER = re.compile(r"[A-Za-z0-9_-]+")
 """Such a name can be written into every file as it is."""
 
@@ -172,21 +173,24 @@ def note_repeats(contract: Contract, designed: Repeats, written: Repeats, reason
         contract.lose("idempotency_header", instead, Severity.HINT)
 
 
-def note_unchecked_key(contract: Contract) -> None:
-    if read_repeats(contract).with_key:
-        contract.lose("idempotency_header", "Also retries a write without the header, so your code must always set it.")
+def stop_unsafe_retries(contract: Contract, retried_methods: Iterable[str]) -> None:
+    """Turn off the retries of a program that repeats every call with these methods, unless all may be repeated.
 
-
-def stop_unsafe_retries(contract: Contract, retried_methods: Iterable[str] = METHODS) -> None:
-    """Turn off the retries of a program that repeats every call with these methods, unless all may be repeated."""
+    Such a program can't check a write's key.
+    """
     if contract.peek("retry.max_retries") == 0:
         return
     limit_retries(contract)
     repeats = limit_repeats(read_repeats(contract), contract, list_forbidden(contract))
-    if set(retried_methods) & set(repeats.never):
+    if set(retried_methods) & {*repeats.never, *repeats.with_key}:
         stop_retries(contract, describe_prohibition(contract))
-    elif contract.peek("retry.max_retries") and set(retried_methods) & set(repeats.with_key):
-        note_unchecked_key(contract)
+
+
+def leave_out_retries(contract: Contract) -> None:
+    """For a program that would repeat every request alike. No HTTP contract allows that for a POST without a key."""
+    if contract.peek("retry.max_retries") != 0:
+        stop_retries(contract, describe_prohibition(contract))
+    contract.take_retries()
 
 
 def stop_retries(contract: Contract, reason: str) -> None:
@@ -201,15 +205,15 @@ def forbids_repeats(contract: Contract) -> bool:
 
 def is_restricted(contract: Contract) -> bool:
     """Whether some of its calls get none of its retries."""
-    has_single_writes = contract.traits.is_call and contract.peek("retry.max_retries") and read_repeats(contract).never
-    return bool(has_single_writes) or forbids_repeats(contract)
+    repeats = read_repeats(contract)
+    has_single_writes = repeats.with_key or (contract.traits.is_call and repeats.never)
+    return bool(has_single_writes and contract.peek("retry.max_retries")) or forbids_repeats(contract)
 
 
 def name_policies(contracts: Iterable[Contract]) -> dict[str, Contract]:
     """Return the policies of a library that never sees the request, by the name under which the user's code picks them.
 
-    If the SDKs send some calls only once, the contract's own name has no retries. No contract's name has an
-    underscore.
+    If some calls may not be repeated, or only with a key, the contract's own name has no retries.
     """
     policies = {}
     for contract in contracts:
@@ -218,17 +222,26 @@ def name_policies(contracts: Iterable[Contract]) -> dict[str, Contract]:
             if forbids_repeats(contract):
                 contract.settings = contract.copy_without_retries().settings
             continue
-        note_unchecked_key(contract)
-        name = f"{contract.name}_repeatable"
         if is_restricted(contract):
-            policies |= {contract.name: contract.copy_without_retries(), name: contract}
-            instead = (
-                f"{contract.name} makes no retries. Use the separate policy {name} for calls that may be repeated."
-            )
-            contract.assume("idempotent", instead, describe_prohibition(contract))
+            policies |= split_policy(contract, read_repeats(contract), describe_prohibition(contract))
         elif not contract.peek("idempotent") and read_repeats(contract).never:
             contract.assume("idempotent", "Retries every call that you pass to it.", describe_prohibition(contract))
     return policies
+
+
+def split_policy(contract: Contract, repeats: Repeats, reason: str) -> dict[str, Contract]:
+    """Return a policy without retries under the contract's name, and a second one with them."""
+    name = name_repeatable(contract)
+    instead = f"{contract.name} makes no retries. Use the separate policy {name} for calls that may be repeated."
+    if repeats.with_key:
+        instead += f" A {_join(repeats.with_key)} needs the header {repeats.key_header} for that."
+    contract.assume("idempotent", instead, reason)
+    return {contract.name: contract.copy_without_retries(), name: contract}
+
+
+def name_repeatable(contract: Contract) -> str:
+    """No contract's name has an underscore."""
+    return f"{contract.name}_repeatable"
 
 
 def describe_prohibition(contract: Contract) -> str:
@@ -237,6 +250,8 @@ def describe_prohibition(contract: Contract) -> str:
         return f"Must never be repeated: {paths}"
     if contract.shadowed:
         return f"Shares its address with {', '.join(other.name for other in contract.shadowed)}"
+    if read_repeats(contract).with_key:
+        return NEEDS_KEY
     if contract.peek("idempotent") and not contract.peek("idempotency_header"):
         return "Writes have no idempotency key"
     return "Writes aren't marked as idempotent"

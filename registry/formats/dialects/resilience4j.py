@@ -11,7 +11,7 @@ from registry.design.record.protocols import get_traits
 
 from . import units
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts
-from .operations import describe_operations, take_named_operations, use_common_connections
+from .operations import describe_operations, name_operation_policies, take_named_operations, use_common_connections
 from .parts import note_failures
 from .repeats import name_policies
 from .waits import fit_curve, take_jitter
@@ -56,7 +56,8 @@ def _build_instances(contract: Contract) -> dict[str, dict[str, Any]]:
         kinds["bulkhead"] = {name: {"maxConcurrentCalls": limit, "maxWaitDuration": "0ms"}}
     for operation in take_named_operations(contract):
         operation_name = format_property_key(operation.contract.name)
-        kinds["retry"][operation_name] = _build_retry(operation.contract)
+        for key, policy in name_operation_policies(contract, operation).items():
+            kinds["retry"][format_property_key(key)] = _build_retry(policy)
         kinds["timelimiter"][operation_name] = _build_time_limiter(operation.contract)
         use_common_connections(operation, contract)
         operation.contract.handled.add("timeouts.read_ms")

@@ -7,7 +7,7 @@ from registry.design.record.durations import format_waits
 from registry.design.record.findings import Severity
 
 from .base import Contract, Dialect, make_writer
-from .repeats import limit_retries, note_unchecked_key, take_repeats
+from .repeats import NEEDS_KEY, limit_retries, name_repeatable, take_repeats
 from .waits import Curve
 
 RETRY_AFTER_STATUSES = frozenset({413, 429, 503})
@@ -17,7 +17,28 @@ COMMON_STATUSES = frozenset({429, 503})
 
 def _render(contracts: list[Contract]) -> str:
     """Return JSON for `Retry(**arguments["retry"])` and `Timeout(**arguments["timeout"])`."""
-    return json.dumps({contract.name: _build_arguments(contract) for contract in contracts}, indent=2) + "\n"
+    policies = {}
+    for contract in contracts:
+        policies |= _build_policies(contract)
+    return json.dumps(policies, indent=2) + "\n"
+
+
+def _build_policies(contract: Contract) -> dict[str, Any]:
+    """urllib3 sees a request's method, but not its key. So only a second policy retries the writes that need one."""
+    arguments = _build_arguments(contract)
+    if not contract.retries:
+        return {contract.name: arguments}
+    repeats = take_repeats(contract)
+    # Other errors, such as those of TLS, are retried for all methods, even after the request was sent.
+    retry = arguments["retry"] | {"other": 0}
+    # An empty list allows all methods.
+    policies = {contract.name: arguments | {"retry": retry | {"allowed_methods": repeats.always or ["NONE"]}}}
+    if repeats.with_key:
+        name = name_repeatable(contract)
+        policies[name] = arguments | {"retry": retry | {"allowed_methods": repeats.always + repeats.with_key}}
+        instead = f"{contract.name} retries no write that needs the header. Use {name} for those that have it."
+        contract.lose("idempotency_header", instead, designed=NEEDS_KEY)
+    return policies
 
 
 def _build_arguments(contract: Contract) -> dict[str, Any]:
@@ -42,16 +63,6 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         arguments |= {"connect": 0, "read": 0, "other": 0}
     arguments["status_forcelist"] = statuses
     arguments["respect_retry_after_header"] = _heeds_retry_after(contract, statuses)
-    repeats = take_repeats(contract)
-    if repeats.with_key:
-        note_unchecked_key(contract)
-    # Both null and an empty list allow all methods.
-    arguments["allowed_methods"] = None
-    if repeats.never:
-        arguments["allowed_methods"] = repeats.always + repeats.with_key or ["NONE"]
-    if not repeats.is_unconditional:
-        # Other errors, such as those of TLS, are retried for all methods, even after the request was sent.
-        arguments["other"] = 0
     arguments |= _build_backoff(contract)
     return arguments | {"raise_on_status": False}
 

@@ -19,7 +19,7 @@ from tests.api.conftest import TokenFactory
 from tests.programs import find_program
 
 NAME = "/spring/orders-to-payments"
-MAX_ATTEMPTS = "resilience4j.retry.instances.payments-api.maxAttempts"
+MAX_ATTEMPTS = "resilience4j.retry.instances.payments-api_repeatable.maxAttempts"
 RETRIES = "registry.orders-to-payments.contracts.payments-api.retry.max_retries"
 
 
@@ -89,7 +89,7 @@ def test_settings_are_served_in_each_file_format(service: Client, label: str, fo
         assert response["Content-Type"] == "text/plain; charset=utf-8"
         return
     tree = json.loads(text) if form == "json" else yaml.safe_load(text)
-    assert tree["resilience4j"]["retry"]["instances"]["payments-api"]["maxAttempts"] == 3
+    assert tree["resilience4j"]["retry"]["instances"]["payments-api_repeatable"]["maxAttempts"] == 3
     assert tree["registry"]["orders-to-payments"]["contracts"]["payments-api"]["retry"]["retry_on_statuses"] == [
         500,
         429,

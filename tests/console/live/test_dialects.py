@@ -31,8 +31,8 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
     assert all(library.label in page_text for library in DIALECTS)
     assert "Production: version 1.0, as it is live" in page_text
     assert (
-        ".NET (Http.Resilience) Untested At once nothing "
-        "Retry on statuses, Connect timeout, Read timeout, Idempotency header, Rate limit" in page_text
+        ".NET (Http.Resilience) Untested At once Max retries "
+        "Retry on statuses, Connect timeout, Read timeout, Idempotent, Rate limit" in page_text
     )
     assert "gRPC service config Supported None of these contracts" in page_text
 
@@ -71,7 +71,7 @@ def test_draft_can_be_previewed_in_a_dialect(by_ann: Client, approved: Integrati
     document["contracts"][0]["policy"]["circuit_breaker"]["minimum_calls"] = 1
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     served, drafted = by_ann.get(build_dialect_url("dotnet")), by_ann.get(f"{build_dialect_url('dotnet')}?revision=1.1")
-    assert "Refused" not in text(served)
+    assert "Refused Minimum calls" not in text(served)
     assert "Refused Minimum calls: 1 .NET refuses less than 2: the file contains 2." in text(drafted)
     assert "version 1.1, as written" in text(drafted)
 

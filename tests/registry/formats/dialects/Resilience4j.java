@@ -28,8 +28,9 @@ class Resilience4j {
         new YamlPropertySourceLoader().load("file", new FileSystemResource(file)).forEach(sources::addLast);
         var binder = new Binder(ConfigurationPropertySources.from(sources));
         var retries = binder.bind("resilience4j.retry", CommonRetryConfigurationProperties.class).get();
-        var name = retries.getInstances().keySet().iterator().next();
-        var retry = retries.createRetryConfig(retries.getInstances().get(name), new CompositeCustomizer<>(List.of()), name);
+        var name = "payments-api";
+        var repeatable = retries.getInstances().get(name + "_repeatable");
+        var retry = retries.createRetryConfig(repeatable, new CompositeCustomizer<>(List.of()), name);
         var breakers = binder.bind("resilience4j.circuitbreaker", CommonCircuitBreakerConfigurationProperties.class).get();
         var config = breakers.createCircuitBreakerConfig(
             name, breakers.getInstances().get(name), new CompositeCustomizer<>(List.of()));

@@ -25,8 +25,8 @@ class SmallRye {
                 .build();
         }
 
-        @Produces @Identifier("growing") static final Guard GROWING = buildGuard();
-        @Produces @Identifier("equal") static final Guard EQUAL = buildGuard();
+        @Produces @Identifier("growing_repeatable") static final Guard GROWING = buildGuard();
+        @Produces @Identifier("equal_repeatable") static final Guard EQUAL = buildGuard();
         @Produces @Identifier("never") static final Guard NEVER = buildGuard();
         @Produces @Identifier("forbidden") static final Guard FORBIDDEN = buildGuard();
         @Produces @Identifier("forbidden_repeatable") static final Guard REPEATABLE = buildGuard();
@@ -36,8 +36,8 @@ class SmallRye {
     public static class Client {
         final List<Long> calls = new ArrayList<>();
 
-        @ApplyGuard("growing") public String growing() { return call(); }
-        @ApplyGuard("equal") public String equal() { return call(); }
+        @ApplyGuard("growing_repeatable") public String growing() { return call(); }
+        @ApplyGuard("equal_repeatable") public String equal() { return call(); }
         @ApplyGuard("never") public String never() { return call(); }
         @ApplyGuard("forbidden") public String forbidden() { return call(); }
         @ApplyGuard("forbidden_repeatable") public String repeatable() { return call(); }

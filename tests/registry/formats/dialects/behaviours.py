@@ -93,12 +93,20 @@ NEVER = {"idempotent": False}
 ALWAYS = {"idempotent": True}
 WRITES = ("POST", "PUT", "PATCH", "DELETE")
 KEYED = build_contract()
+WITHOUT_KEY = [
+    Call("POST", "/a", 1),
+    Call("POST", "/a", 1, DROP),
+    Call("PATCH", "/a", 1, headers={"Idempotency-Key": ""}),
+]
 NO_KEY: dict[str, Any] = {"idempotency_header": None}
 BEHAVIOURS = {
     "attempts": Behaviour(build_contract(), [Call(method, "/a", 3, headers=KEY) for method in ("GET", *WRITES)]),
     "other-statuses": Behaviour(build_contract(), [Call("GET", "/a", 1, status) for status in (200, 404, 500)]),
     "with-key": Behaviour(KEYED, [Call("POST", "/a", 3, headers=KEY), Call("PUT", "/a", 3), Call("GET", "/a", 3)]),
-    "without-key": Behaviour(KEYED, [Call("POST", "/a", 1), Call("PATCH", "/a", 1, headers={"Idempotency-Key": ""})]),
+    "without-key": Behaviour(KEYED, WITHOUT_KEY, forbids_repeats=True),
+    "own-settings-without-key": Behaviour(
+        build_contract(("POST", "/a", {"retry": {"max_retries": 1}})), WITHOUT_KEY, forbids_repeats=True
+    ),
     "unstated": Behaviour(build_contract(idempotent=None, **NO_KEY), [Call("POST", "/a", 1), Call("PUT", "/a", 3)]),
     "unlisted-write": Behaviour(
         build_contract(("POST", "/a", {}), **NO_KEY), [Call("POST", "/b", 1), Call("GET", "/b", 3)]

@@ -7,7 +7,7 @@ from registry.delivery.document import compile_settings
 from registry.design.record import documents
 
 from . import flaky
-from .rendering import render
+from .rendering import choose_policy, render
 
 RETRY = {"max_retries": 2, "retry_on_statuses": [503], "strategy": "exponential", "base_delay_ms": 40, "jitter": "none"}
 BREAKER = {"failure_percent": 100, "minimum_calls": 3, "window_seconds": 60, "open_seconds": 60}
@@ -58,8 +58,9 @@ def check_cases(dialect, extra_cases):
             for name, case in cases.items()
         ]
         served = compile_settings(documents.parse({"contracts": contracts}), "production")
-        calls, statuses = [(name, urls[name]) for name, case in cases.items() for _ in case.successes], list[int]()
-        yield render(dialect, served).text, calls, statuses, providers
+        text, statuses = render(dialect, served).text, list[int]()
+        calls = [(choose_policy(name, text), urls[name]) for name, case in cases.items() for _ in case.successes]
+        yield text, calls, statuses, providers
     results = iter(statuses)
     actual = {
         name: ([next(results) == 200 for _ in case.successes], len(providers[name].asked_at))

@@ -18,6 +18,8 @@ NEWER_SETTINGS: dict[str, Any] = {
     "contracts.0.policy.rate_limit.shared_by_instances": True,
     "contracts.0.policy.rate_limit.max_concurrent_calls": 40,
 }
+GRPC: dict[str, Any] = {"contracts.0.protocol": "grpc", "contracts.0.idempotency_header": None}
+"""Makes the sample a gRPC contract whose calls need no key to be retried."""
 
 
 def render_sample(name: str, changes: dict[str, Any] | None = None, environment: str = "production") -> Rendering:
@@ -29,6 +31,11 @@ def render(name: str, served: dict[str, Any]) -> Rendering:
     dialect = find(name)
     assert dialect is not None
     return dialect.write({"integration": "shop", **served})
+
+
+def choose_policy(contract: str, text: str) -> str:
+    """Return the name that a caller uses in this file for a call that may be repeated."""
+    return f"{contract}_repeatable" if f'"{contract}_repeatable"' in text else contract
 
 
 def parse_yaml(rendering: Rendering) -> Any:

@@ -16,11 +16,9 @@ pytestmark = pytest.mark.long("formats")
 
 NO_BREAKER = {"opens": "Has no breaker"}
 WITHOUT_PATHS = {"other-writes": "it retries no POST", "own-retries": "All operations get the contract's settings"}
-WITHOUT_HEADERS = {"without-key": "Also retries a write without the header"}
-WRAPPER = {
-    **WITHOUT_HEADERS,
-    **dict.fromkeys(["unstated", "unlisted-write", "other-reads", "other-writes", "own-retries"], "makes no retries"),
-}
+WITH_KEY = ["attempts", "with-key", "other-writes"]
+"""The behaviours in which a write is only retried because it has its key."""
+WRAPPER = {name: "makes no retries" for name, behaviour in BEHAVIOURS.items() if behaviour.has_retries}
 REPORTED: dict[str, dict[str, str]] = {
     "envoy": {
         "retried-large-body": "larger than Envoy's buffer",
@@ -31,8 +29,8 @@ REPORTED: dict[str, dict[str, str]] = {
     "haproxy": WITHOUT_PATHS | NO_BREAKER | {"retried-large-body": "above tune.bufsize"},
     "traefik": WITHOUT_PATHS | {"double-slash": "Tidies paths", "open-time": "more and more calls through for 10 s"},
     "spring-cloud-gateway": {"other-writes": "it retries no POST", "double-slash": "Tidies paths"},
-    "resilience4j": WRAPPER | {"other-statuses": "retryExceptionPredicate", "not-found": "also for a 404"},
-    "urllib3": WITHOUT_PATHS | WITHOUT_HEADERS | NO_BREAKER,
+    "resilience4j": WRAPPER | {"not-found": "also for a 404"},
+    "urllib3": WITHOUT_PATHS | NO_BREAKER | dict.fromkeys(WITH_KEY, "retries no write that needs the header"),
     "got": WITHOUT_PATHS | NO_BREAKER,
     "axios-retry": WITHOUT_PATHS | NO_BREAKER,
     "tenacity": WRAPPER | NO_BREAKER,
@@ -42,7 +40,6 @@ REPORTED: dict[str, dict[str, str]] = {
     "gobreaker": WRAPPER,
     "opossum": {
         **{name: "opossum has no such setting" for name, behaviour in BEHAVIOURS.items() if behaviour.has_retries},
-        "without-key": "Opens at the first failure",
         "not-found": "also for a 404",
     },
 }

@@ -18,6 +18,7 @@ from registry.formats.dialects import DIALECTS, Dialect, Rendering
 from registry.formats.dialects.base import NOT_FOR_LIBRARIES, WAIT_SETTINGS, Loss
 from tests.registry.design.rules.sample import CATALOG, edit_sample
 from tests.registry.formats.dialects.rendering import (
+    GRPC,
     NEWER_SETTINGS,
     get_losses,
     parse_yaml,
@@ -60,14 +61,20 @@ def test_no_value_is_dropped_silently(name: str, protocol: str) -> None:
     """If a value is removed, either the file changes, or the value was reported as a difference."""
     # The read timeout differs from that of an attempt, which some dialects use in its absence.
     changes = {"contracts.0.protocol": protocol, "contracts.0.policy.timeouts.read_ms": 1_700, "contracts.0.errors": []}
+    changes |= GRPC if protocol == "grpc" else {}
     full = compile_settings(documents.parse(edit_sample(changes | NEWER_SETTINGS)), "production")
     rendering = render(name, full)
     contract = full["contracts"]["payments-api"]
     if any(loss.path == "contracts[payments-api]" for loss in rendering.losses):
         return  # The library doesn't support this protocol, and the differences say so.
+    has_no_retries = any(loss.instead.startswith("Makes no retries") for loss in rendering.losses)
+    assert has_no_retries is (name in ("dapr", "envoy-gateway"))
     for part in LIVE_PARTS:
         for field in contract[part]:
             path = f"{part}.{field}"
+            # Without retries, the call ends with its attempt's shorter timeout.
+            if has_no_retries and (part == "retry" or path == "timeouts.total_ms"):
+                continue
             if path in NOT_FOR_LIBRARIES or field in WAIT_SETTINGS:
                 continue
             without = copy.deepcopy(full)
@@ -104,12 +111,12 @@ def test_every_dialect_explains_how_to_apply_its_file(dialect: Dialect) -> None:
 
 def test_retries_are_converted_to_attempts_where_needed() -> None:
     """If the first call counts as an attempt, two retries are three attempts."""
+    retries = parse_yaml(render_sample("resilience4j"))["resilience4j"]["retry"]["instances"]
+    assert retries["payments-api_repeatable"]["maxAttempts"] == 3
     assert (
-        parse_yaml(render_sample("resilience4j"))["resilience4j"]["retry"]["instances"]["payments-api"]["maxAttempts"]
-        == 3
+        parse_yaml(render_sample("dotnet"))["Resilience"]["payments-api_repeatable"]["Retry"]["MaxRetryAttempts"] == 2
     )
-    assert parse_yaml(render_sample("dotnet"))["Resilience"]["payments-api"]["Retry"]["MaxRetryAttempts"] == 2
-    grpc = parse_yaml(render_sample("grpc-service-config", {"contracts.0.protocol": "grpc"}))
+    grpc = parse_yaml(render_sample("grpc-service-config", GRPC))
     assert grpc["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 3
     assert "proxy_next_upstream_tries 3;" in render_sample("nginx").text
     assert parse_yaml(render_sample("kong"))["services"][0]["retries"] == 2
@@ -117,9 +124,7 @@ def test_retries_are_converted_to_attempts_where_needed() -> None:
 
 
 def test_grpc_limit_of_five_attempts_is_reported() -> None:
-    rendering = render_sample(
-        "grpc-service-config", {"contracts.0.protocol": "grpc", "contracts.0.policy.retry.max_retries": 7}
-    )
+    rendering = render_sample("grpc-service-config", GRPC | retry_changes({"max_retries": 7}))
     assert parse_yaml(rendering)["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 5
     assert get_losses(rendering)["retry.max_retries"] == (
         "Makes 5 attempts at most, including the first.",
@@ -129,7 +134,7 @@ def test_grpc_limit_of_five_attempts_is_reported() -> None:
 
 def test_explicit_delays_are_reported_as_the_library_approximates_them() -> None:
     changes = {"strategy": "explicit", "delays_ms": [100, 1_000, 1_500], "max_retries": 3, "multiplier": None}
-    rendering = render_sample("grpc-service-config", {"contracts.0.protocol": "grpc", **retry_changes(changes)})
+    rendering = render_sample("grpc-service-config", GRPC | retry_changes(changes))
     assert get_losses(rendering)["retry.delays_ms"] == ("Waits 100 ms, 387 ms, 1.5 s.", Severity.WARNING)
 
 
@@ -173,8 +178,8 @@ def test_invalid_dotnet_value_is_an_error_and_replaced_by_the_nearest(
 def test_dotnet_keeps_valid_delays() -> None:
     waits = {"strategy": "explicit", "delays_ms": [1_000, 1_000, 5_000], "max_retries": 3, "attempt_timeout_ms": 100}
     rendering = render_sample("dotnet", retry_changes(waits))
-    assert not any(loss.severity == "error" for loss in rendering.losses)
-    assert parse_yaml(rendering)["Resilience"]["payments-api"]["Retry"]["Delay"] == "00:00:01"
+    assert "retry.delays_ms" not in [path for path, loss in get_losses(rendering).items() if loss[1] == "error"]
+    assert parse_yaml(rendering)["Resilience"]["payments-api_repeatable"]["Retry"]["Delay"] == "00:00:01"
 
 
 def test_dotnet_reports_that_grpc_errors_are_not_counted() -> None:
@@ -258,7 +263,10 @@ def test_unset_minimum_is_reported_with_the_library_default() -> None:
 
 def test_a_name_with_dots_is_one_level() -> None:
     rendering = render_sample("resilience4j", {"contracts.0.name": "payments.api"})
-    assert list(parse_yaml(rendering)["resilience4j"]["retry"]["instances"]) == ["[payments.api]"]
+    assert list(parse_yaml(rendering)["resilience4j"]["retry"]["instances"]) == [
+        "[payments.api]",
+        "[payments.api_repeatable]",
+    ]
 
 
 def test_unsupported_protocol_is_reported() -> None:

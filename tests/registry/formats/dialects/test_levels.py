@@ -172,7 +172,7 @@ def test_gateway_api_gets_a_rule_for_the_operation_and_a_budget() -> None:
 
 def test_libraries_get_instances_for_the_operation_and_a_concurrency_limit() -> None:
     java = yaml.safe_load(render_sample("resilience4j", WITH_OPERATION).text)["resilience4j"]
-    assert java["retry"]["instances"]["payments-api-export"]["maxAttempts"] == 2
+    assert java["retry"]["instances"]["payments-api-export_repeatable"]["maxAttempts"] == 2
     assert java["bulkhead"]["instances"]["payments-api"]["maxConcurrentCalls"] == 40
     breaker = java["circuitbreaker"]["instances"]["payments-api"]
     assert (breaker["slowCallRateThreshold"], breaker["slowCallDurationThreshold"]) == (80, "1500ms")

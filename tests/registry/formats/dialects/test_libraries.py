@@ -22,7 +22,7 @@ from tests.registry.design.rules.sample import edit_sample
 
 from . import flaky, proxies
 from .channels import open_channel
-from .rendering import get_losses, parse_yaml, render_sample, retry_changes
+from .rendering import GRPC, get_losses, parse_yaml, render_sample, retry_changes
 
 QUICK = {"base_delay_ms": 60, "max_delay_ms": 500}
 
@@ -33,7 +33,7 @@ QUICK = {"base_delay_ms": 60, "max_delay_ms": 500}
 def open_sample_channel(provider: flaky.Provider, changes: dict[str, Any]) -> grpc.Channel:
     # grpcio ends a configured timeout 1 to 2 s early, which can leave nothing of the sample's 2 s.
     retry = retry_changes({**QUICK, "attempt_timeout_ms": 8_000, **changes})
-    config = render_sample("grpc-service-config", {"contracts.0.protocol": "grpc", **retry}).text
+    config = render_sample("grpc-service-config", GRPC | retry).text
     return open_channel(provider, config)
 
 
@@ -72,7 +72,7 @@ def test_grpc_ends_a_call_at_the_files_timeout() -> None:
     config = render_sample(
         "grpc-service-config",
         {
-            "contracts.0.protocol": "grpc",
+            **GRPC,
             "contracts.0.policy.timeouts.total_ms": 4_000,
             **retry_changes({"max_retries": 4, "base_delay_ms": 2_000, "multiplier": "1"}),
         },
@@ -91,7 +91,8 @@ def test_grpc_ends_a_call_at_the_files_timeout() -> None:
 
 
 def build_urllib3_arguments(changes: dict[str, Any]) -> tuple[urllib3.Retry, urllib3.Timeout]:
-    options = parse_yaml(render_sample("urllib3", changes))["payments-api"]
+    policies = parse_yaml(render_sample("urllib3", changes))
+    options = policies.get("payments-api_repeatable", policies["payments-api"])
     return urllib3.Retry(**options["retry"]), urllib3.Timeout(**options["timeout"])
 
 

@@ -155,7 +155,7 @@ def test_each_route_of_istio_names_a_port_if_the_host_has_two():
 def test_istio_says_when_other_calls_lose_their_retries(is_forbidden):
     settings = build_settings("pay", "https://localhost:9133/v1")
     contract = settings["contracts"]["api"]
-    contract |= {"idempotent": True, "idempotency_header": "Idempotency-Key"}
+    contract |= {"protocol": "grpc", "idempotent": True, "idempotency_header": None}
     if is_forbidden:
         contract["operations"] = [{"name": "export", "method": "GET", "path": "/export", "retry": {"max_retries": 0}}]
     rendering = write("istio", settings)

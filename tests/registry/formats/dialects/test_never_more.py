@@ -2,6 +2,7 @@
 
 import random
 import re
+from dataclasses import replace
 from itertools import product
 from pathlib import Path
 from typing import Any
@@ -17,7 +18,7 @@ from .behaviours import KEY, RETRY
 from .callers import CALLERS, Request
 from .recording import Provider
 from .recording import provider as provider
-from .rendering import get_losses, render, render_sample, retry_changes
+from .rendering import GRPC, choose_policy, get_losses, render, render_sample, retry_changes
 
 DESIGN_COUNT = 20
 CALLS = (("GET", "/orders"), ("PUT", "/orders"), ("POST", "/orders"), ("POST", "/refunds"), ("PATCH", "/unlisted"))
@@ -81,11 +82,21 @@ def list_requests(settings: dict[str, Any], caller: str) -> list[Request]:
     return requests
 
 
+def pick_policy(request: Request, settings: dict[str, Any], text: str) -> Request:
+    """A caller who sets the key picks the policy with retries, unless the design forbids to repeat something."""
+    contract = settings["contracts"][request.contract]
+    answers = [owner.get("idempotent") for owner in (contract, *contract.get("operations", ()))]
+    if "idempotency_header" not in contract or False in answers:
+        return request
+    return replace(request, contract=choose_policy(request.contract, text))
+
+
 def count_attempts(
     settings: dict[str, Any], dialect: str, provider: Provider, home: Path
 ) -> dict[str, tuple[int, int]]:
     """Return how often each call arrived through the file, and through the SDK."""
-    CALLERS[dialect](render(dialect, settings).text, list_requests(settings, "file"), home)
+    text = render(dialect, settings).text
+    CALLERS[dialect](text, [pick_policy(request, settings, text) for request in list_requests(settings, "file")], home)
     with OfflineRegistry({"shop": settings}) as registry:
         clients = {name: registry.integration("shop").http(name) for name in settings["contracts"]}
         for request in list_requests(settings, "sdk"):
@@ -117,7 +128,7 @@ def test_envoy_retries_just_what_the_sdk_does(provider: Provider, tmp_path: Path
 @pytest.mark.parametrize("dialect", ["envoy", "istio", "grpc-service-config"])
 def test_a_grpc_code_that_the_error_table_forbids_is_not_retried(dialect: str) -> None:
     rows = [{"status": "UNAVAILABLE", "action": "escalate"}, {"status": "INTERNAL", "action": "retry_with_backoff"}]
-    changes = {"contracts.0.protocol": "grpc", "contracts.0.errors": rows}
+    changes = GRPC | {"contracts.0.errors": rows}
     text = render_sample(dialect, changes | retry_changes({"retry_on_statuses": [503]})).text.lower()
     assert "internal" in text
     assert not re.search("unavailable|connect-failure|retriable.status", text)

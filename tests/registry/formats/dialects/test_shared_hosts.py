@@ -59,7 +59,7 @@ def test_istio_routes_each_contract_by_its_path(path: str, name: str) -> None:
     [service] = list_specs(render_two_contracts("istio"), "VirtualService")
     route = find_route(service, path, 80)
     assert route["name"] == name
-    assert route.get("retries", {}).get("attempts") == {"orders": 3, "refunds": 0}.get(name)
+    assert route["retries"]["attempts"] == {"orders": 3, "refunds": 0, "other-calls": 0}[name]
 
 
 def test_istio_has_a_policy_for_each_contract_and_speaks_tls_only_for_them() -> None:

@@ -92,7 +92,8 @@ def list_repeated(dialect: str, contracts: dict[str, Any], calls: list[Call]) ->
 @pytest.mark.slow
 @pytest.mark.parametrize("dialect", READERS)
 def test_no_forbidden_call_is_repeated(dialect: str, contracts: dict[str, Any]) -> None:
-    assert list_repeated(dialect, {"api": contracts["attempts"]}, BEHAVIOURS["attempts"].calls)
+    retried_calls = list_repeated(dialect, {"api": contracts["attempts"]}, BEHAVIOURS["attempts"].calls)
+    assert bool(retried_calls) is (dialect not in ("dotnet", "dapr", "envoy-gateway"))
     for name, behaviour in BEHAVIOURS.items():
         if behaviour.forbids_repeats:
             assert list_repeated(dialect, {"api": contracts[name]}, behaviour.calls) == [], name
@@ -105,7 +106,7 @@ def test_a_write_needs_its_key(dialect: str, contracts: dict[str, Any]) -> None:
         assert list_repeated(dialect, {"api": contracts[name]}, calls) == [call for call in calls if call.attempts == 3]
 
 
-@pytest.mark.parametrize("dialect", ["istio", "gateway-api", "dapr"])
+@pytest.mark.parametrize("dialect", ["istio", "gateway-api"])
 def test_a_contract_at_the_same_address_keeps_its_prohibition(dialect: str, contracts: dict[str, Any]) -> None:
     provider = {"provider": "payments"}
     both = {"api": contracts["attempts"] | provider, "refunds": contracts["never-post"] | provider}
