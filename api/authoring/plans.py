@@ -136,6 +136,8 @@ class PlanStep(Shape):
     """Why the file can't be applied."""
     note: str
     """What happens to a draft that was edited in the registry or by someone else."""
+    has_edits: bool
+    """Whether the file has something that the registry hasn't saved. `pull` doesn't overwrite such a file."""
     findings: list[FileFinding]
     """The findings, by line."""
     difference: Difference | None

@@ -43,7 +43,9 @@ def read_record(text: str) -> RecordFile:
         if not isinstance(name, str):
             raise InvalidRecord([Problem("name", "is not text", "Put it in quotes.", ("name",))])
         if not isinstance(base, str) or not re.fullmatch("([0-9a-f]{16})?", base):
-            raise InvalidRecord([Problem("base", "is not what pull wrote", "Pull the file again.", ("base",))])
+            raise InvalidRecord(
+                [Problem("base", "is not what pull wrote", "Restore the line, or remove it.", ("base",))]
+            )
         if not isinstance(reasons, dict) or not all(isinstance(reason, str) for reason in reasons.values()):
             fix = "Write the key of each warning, a colon, and the reason."
             raise InvalidRecord([Problem("justifications", "is not a mapping of texts", fix, ("justifications",))])

@@ -30,7 +30,6 @@ from registry.services.validation import Validator
 from registry.support.errors import Invalid
 
 INVALID = "invalid-file"
-FORMAT = "record file"
 EDITS = (SAVED, IMPORTED, "revision.restored", "revision.taken_up", "proposal.taken", "integration.created")
 DESCRIPTION_EDITS = ("revision.taken_up", "description.saved", "description.removed")
 Action = Literal["create", "start_draft", "update_draft", "none"]
@@ -72,6 +71,8 @@ class Step:
     obstacles: list[str] = field(default_factory=list)
     note: str = ""
     """What happens to a draft with edits that didn't come from the user's files."""
+    has_edits: bool = True
+    """Whether the file has something that the registry hasn't saved, and that overwriting it would lose."""
     has_descriptions: bool = False
     changed_descriptions: list[importers.Description] = field(default_factory=list)
     since_newest: verdicts.Verdict = field(default_factory=verdicts.Verdict)
@@ -174,6 +175,7 @@ def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
     step.justifications = last_justifications | {
         key: text for key, text in file.justifications.items() if key in warnings and text.strip()
     }
+    step.has_edits |= step.justifications != last_justifications
 
 
 def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -> None:
@@ -183,6 +185,9 @@ def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -
         step.action = "create"
     elif current.content_hash != content_hash or step.changed_descriptions:
         step.action = "start_draft" if current.approved_at else "update_draft"
+    if current:
+        is_newest = current.content_hash == content_hash
+        step.has_edits = not (is_newest or file_bases.is_saved(current.integration, file, by=by))
     step.submits = request.submit and _needs_review(current, content_hash)
     if request.submit and current and step.has_descriptions:
         step.submits |= bool(step.changed_descriptions) or planned_descriptions.are_unsubmitted(current)
@@ -257,7 +262,7 @@ def _find_other_editor(draft: Revision, author_name: str, *, by: Person) -> str:
     history = Event.objects.filter(chain=draft.integration.slug).order_by("-sequence")
     if base is None or base.content_hash != draft.content_hash:
         edit = history.filter(kind__in=EDITS).first()
-        if edit and edit.details.get("imported", {}).get("format") != FORMAT:
+        if edit and edit.details.get("imported", {}).get("format") != file_bases.FORMAT:
             return f"{edit.actor_name} edited draft {draft.version} in the registry"
         if edit and edit.actor_id not in own_ids:
             return f"{edit.actor_name} saved draft {draft.version} from a file"

@@ -12,7 +12,7 @@ from registry.formats.importers.reading.folders import get_stem
 from registry.models import Integration, Person, Review, Revision
 from registry.services import locks
 from registry.services.authoring import integrations, revisions, uploads
-from registry.services.importing import planned_descriptions, record_plans
+from registry.services.importing import file_bases, planned_descriptions, record_plans
 from registry.services.review import grouping, obstacles, submitting
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid
@@ -111,7 +111,7 @@ def _submit(step: record_plans.Step, request: record_plans.PlanRequest, change_n
 def _save(step: record_plans.Step, text: str, *, by: Person) -> Revision:
     assert step.file is not None
     document = documents.dump(step.file.record)
-    source = uploads.Source(step.path, compute_digest(text.encode()), record_plans.FORMAT, base=step.file.base)
+    source = uploads.Source(step.path, compute_digest(text.encode()), file_bases.FORMAT, base=step.file.base)
     if step.current is None:
         name = step.file.name or step.slug.replace("-", " ").capitalize()
         integration = integrations.create(name=name, slug=step.slug, document=document, by=by, source=source)

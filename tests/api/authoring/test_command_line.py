@@ -15,7 +15,7 @@ from integration_registry.__main__ import main
 from registry.design.record import addresses, documents
 from registry.models import Event, Integration, Review, Revision
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
+from registry.services.authoring import corrections, integrations, revisions
 from registry.services.importing import followed_sources
 from registry.services.importing.description_updates import Selection
 from tests import sample_data, states
@@ -231,10 +231,10 @@ def test_a_description_comes_with_its_record(run):
     assert "0 to change" in run(f"plan integrations {option}")
 
 
-def approve_in_console(author, sign, address, new_value):
+def approve_in_console(author, sign, address, new_value, editor=None):
     draft = revisions.start_draft(Integration.objects.get(), by=author)
     document = documents.dump(addresses.replace(draft.record, address, new_value))
-    sign(states.submit(revisions.save(draft, document, by=author, if_match=draft.etag), by=author))
+    sign(states.submit(revisions.save(draft, document, by=editor or author, if_match=draft.etag), by=author))
 
 
 CONNECT = "contracts.0.policy.timeouts.connect_ms"
@@ -252,6 +252,7 @@ def test_a_file_never_undoes_what_was_approved_elsewhere(run, ann, sign):
         assert "would undo its change of contracts[payments-api].policy.timeouts.connect_ms" in run(
             f"{command} integrations", 1
         )
+    assert "pull" not in run("plan integrations", 1).lower()
     edit("connect_ms: 300", "connect_ms: 900")
     run("plan integrations")
     edit("connect_ms: 900", "connect_ms: 800")
@@ -340,3 +341,116 @@ def test_a_file_with_a_key_is_not_saved(run, lines):
 def test_a_plan_says_who_will_sign(run):
     edit("connect_ms: 500", "connect_ms: 400")
     assert "To sign: author, consumer lead, provider lead, platform, approver" in run("plan integrations")
+
+
+PULL = "pull --records --to integrations"
+
+
+@pytest.mark.long("authoring")
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("purpose: ", "purpose: Also "), ("parties:", "parties: [\n"), ("base: ", "notes: [{title: Ours}]\n# base: ")],
+    ids=["a value", "half an edit", "without a base"],
+)
+def test_pull_only_overwrites_an_edit_with_force(run, ann, sign, old, new):
+    approve_in_console(ann, sign, CONNECT, 900)
+    edit(old, new)
+    edited_text = FILE.read_text()
+    for options in ("", "--revision in-force", "--revision 1.0"):
+        assert "--force" in run(f"{PULL} {options}", 1)
+        assert FILE.read_text() == edited_text
+    run(f"{PULL} --force")
+    run("diff integrations --fail-on change")
+
+
+@pytest.mark.long("authoring")
+def test_pull_overwrites_what_the_registry_has_saved(run, ann, sign, colleague):
+    approve_in_console(ann, sign, CONNECT, 900)
+    assert "version 1.1" in run(PULL)
+    edit("connect_ms: 900", "connect_ms: 400")
+    run("push integrations")
+    draft = Revision.objects.get(state="draft")
+    save_section(draft, "sla", {"rto": "PT1H"}, by=colleague, if_match=draft.etag)
+    assert "version 1.2" in run(PULL)
+    run(f"{PULL} --revision in-force")
+    assert "connect_ms: 900" in FILE.read_text()
+
+
+@pytest.mark.long("authoring")
+def test_pull_keeps_a_return_to_old_values_and_a_draft_that_was_discarded(run, ann, sign):
+    approve_in_console(ann, sign, CONNECT, 900)
+    run(PULL)
+    edit("connect_ms: 900", "connect_ms: 500")
+    run(PULL, 1)
+    edit("connect_ms: 500", "connect_ms: 400")
+    run("push integrations")
+    draft = Revision.objects.get(state="draft")
+    corrections.discard_draft(draft, by=ann, if_match=draft.etag)
+    run(PULL, 1)
+
+
+@pytest.mark.long("authoring")
+def test_pull_keeps_a_justification_that_no_review_has(run):
+    edit("read_ms: 2000", "read_ms: 9000")
+    run("push integrations")
+    warning = next(row for row in json.loads(run("lint integrations --format json")) if row["severity"] == "warning")
+    FILE.write_text(f'{FILE.read_text()}justifications: {{"{warning["code"]} {warning["path"]}": It is a batch.}}\n')
+    run(f"{PULL} --revision in-force", 1)
+
+
+@pytest.mark.long("authoring")
+def test_pull_writes_the_other_files_beside_an_edited_one(run, ann):
+    integrations.create(name="Other", slug="other", document=sample_data.build_document(), by=ann)
+    edit("connect_ms: 500", "connect_ms: 400")
+    run(PULL, 1)
+    assert FILE.with_stem("other").exists()
+
+
+@pytest.mark.long("authoring")
+def test_a_file_without_a_base_does_not_undo_what_another_account_saved(run, ann, colleague, sign):
+    FILE.write_text(re.sub("base: .*", "", FILE.read_text(), count=1))
+    for old, new in (("500", "400"), ("400", "300")):
+        edit(f"connect_ms: {old}", f"connect_ms: {new}")
+        run("apply integrations --yes -m Faster")
+        sign(Review.objects.open().get())
+    approve_in_console(ann, sign, CONNECT, 900, editor=colleague)
+    refusal = run("apply integrations --yes --force -m Again", 1)
+    assert "has no base" in refusal and "would undo its change of contracts[payments-api].policy.timeouts" in refusal
+    edit("connect_ms: 300", "connect_ms: 900")
+    edit("purpose: ", "purpose: Also ")
+    run("apply integrations --yes -m Reword")
+    sign(Review.objects.open().get())
+    edit("connect_ms: 900", "connect_ms: 800")
+    run("plan integrations")
+
+
+@pytest.mark.long("authoring")
+@pytest.mark.parametrize("has_base", [True, False])
+def test_a_file_does_not_undo_the_return_to_its_own_earlier_record(run, ann, colleague, sign, has_base):
+    if not has_base:
+        FILE.write_text(re.sub("base: .*", "", FILE.read_text(), count=1))
+    for old, new in (("500", "400"), ("400", "300")):
+        edit(f"connect_ms: {old}", f"connect_ms: {new}")
+        run("apply integrations --yes -m Faster")
+        sign(Review.objects.open().get())
+    approve_in_console(ann, sign, CONNECT, 400, editor=colleague)
+    assert "would undo" in run("plan integrations", 1)
+
+
+@pytest.mark.long("authoring")
+def test_a_file_without_a_base_may_change_what_another_account_only_created(run, colleague, monkeypatch):
+    monkeypatch.setenv("REGISTRY_TOKEN", tokens.issue_personal(name="own", person=colleague, by=colleague)[1])
+    FILE.write_text(re.sub("base: .*", "", FILE.read_text(), count=1))
+    for old, new in (("500", "400"), ("400", "300")):
+        edit(f"connect_ms: {old}", f"connect_ms: {new}")
+        run("push integrations")
+
+
+@pytest.mark.long("authoring")
+def test_a_file_without_a_base_does_not_undo_an_edit_of_its_first_draft(run, ann, colleague, sign):
+    Path("refunds.yaml").write_text(yaml.dump(sample_data.DOCUMENT))
+    run("push refunds.yaml")
+    draft = Revision.objects.get(state="draft")
+    document = documents.dump(addresses.replace(draft.record, CONNECT, 900))
+    sign(states.submit(revisions.save(draft, document, by=colleague, if_match=draft.etag), by=ann))
+    assert "would undo" in run("push refunds.yaml", 1)

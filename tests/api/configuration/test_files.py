@@ -85,9 +85,70 @@ def test_a_folder_is_planned_applied_once_and_pulled_back(run):
     assert "unchanged" in run("pull --configuration --to copy")
     Team.objects.filter(slug="checkout").update(name="Till")
     assert '~ name: "Till" -> "Checkout"' in run("diff copy --fail-on change", 1)
-    run("pull --configuration --to copy")
+    assert "--force" in run("pull --configuration --to copy", 1)
+    run("pull --configuration --to copy --force")
     assert "name: Till" in teams.read_text()
     assert "Nothing was written" in run("pull --configuration --to company", 1)
+
+
+PULL = "pull --configuration --to copy"
+TEAMS = Path("copy/configuration/teams.yaml")
+
+
+def set_contact(contact):
+    Team.objects.filter(slug="payments").update(contact=contact)
+
+
+@pytest.mark.long("authoring")
+def test_pull_brings_a_value_that_was_set_or_cleared_in_the_console(run, catalog):
+    set_contact("")
+    run(PULL)
+    TEAMS.write_bytes(TEAMS.read_bytes().replace(b"\n", b"\r\n"))
+    for contact in ("Desk 4", ""):
+        set_contact(contact)
+        assert f"{TEAMS}: written" in run(PULL)
+        assert ("Desk 4" in TEAMS.read_text()) is bool(contact)
+        assert "keeps" not in run("diff copy --prune --fail-on change")
+
+
+@pytest.mark.long("authoring")
+def test_pull_refuses_an_edited_file_until_it_is_applied(run, catalog):
+    run(PULL)
+    TEAMS.write_text(TEAMS.read_text().replace("name: Payments", "name: Pay"))
+    System.objects.update(description="New")
+    texts = [path.read_text() for path in TEAMS.parent.iterdir()]
+    assert f"{TEAMS} has changed since it was pulled" in run(PULL, 1)
+    assert [path.read_text() for path in TEAMS.parent.iterdir()] == texts
+    run("apply copy --yes")
+    run(PULL)
+    set_contact("Desk 4")
+    assert f"{TEAMS}: written" in run(PULL)
+
+    TEAMS.write_text("# Teams are managed in the console.\n")
+    run(PULL, 1)
+
+
+@pytest.mark.long("authoring")
+def test_a_file_without_a_checksum_gets_one_only_while_it_matches(run, catalog):
+    set_contact("Desk 4")
+    run(PULL)
+    old_text = TEAMS.read_text().partition("\n")[2]
+    TEAMS.write_text(old_text)
+    assert "unchanged" in run(PULL)
+    set_contact("Desk 5")
+    assert f"{TEAMS}: written" in run(PULL)
+    TEAMS.write_text(old_text)
+    run(PULL, 1)
+
+
+@pytest.mark.long("authoring")
+def test_pull_leaves_a_file_that_only_states_some_fields(run, catalog):
+    run(PULL)
+    text = yaml.safe_dump({"teams": [{"slug": slug} for slug in Team.objects.values_list("slug", flat=True)]})
+    TEAMS.write_text(text)
+    assert "teams[payments]: keeps what its file leaves out: name" in run(PULL)
+    assert TEAMS.read_text() == text
+    assert f"{TEAMS}: written" in run(f"{PULL} --force")
 
 
 @pytest.mark.long("authoring")

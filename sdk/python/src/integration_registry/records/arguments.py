@@ -109,6 +109,7 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
     sync.add_argument("--fail-on", choices=("breaking", "never"), default="never", help="default: never")
     pull.add_argument("--records", action="store_true", help="write design records instead; needs a personal token")
     pull.add_argument("--configuration", action="store_true", help="write teams, systems, people and so on instead")
+    pull.add_argument("--force", action="store_true", help="with either of these: also overwrite files that have edits")
     pull.add_argument(
         "--revision", default="", metavar="VERSION", help="with --records: such as in-force; default: newest"
     )

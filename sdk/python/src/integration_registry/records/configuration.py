@@ -1,11 +1,12 @@
 """Configuration files: teams, systems, people and the other lists that an administrator manages."""
 
+import hashlib
 import os
 import re
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from . import files
 from .api import Api
@@ -15,6 +16,19 @@ from .reports import printable
 
 Plan = dict[str, Any]
 MAX_KEPT_ENTRIES = 10
+CHECKSUM_LINE = re.compile(r"\A# Written by pull, with the checksum [0-9a-f]{16}\n")
+COMMENT = re.compile(r"(^|\s)#")
+
+
+class Comparison(NamedTuple):
+    """How the files with one list relate to the registry."""
+
+    differs: bool
+    """Whether applying them would change the list."""
+    waits: bool
+    """Whether they have an entry that can't be created yet."""
+    kept: list[dict[str, Any]]
+    """The entries with values that they leave out."""
 
 
 def has_work(plan: Plan) -> bool:
@@ -82,25 +96,40 @@ def write_secrets(plan: Plan, folder: Path) -> Iterator[Path]:
         yield path
 
 
-def pull(api: Api, folder: Path) -> None:
-    """Write one file for each list. Files that match the registry keep their comments and layout."""
+def pull(api: Api, folder: Path, *, force: bool) -> None:
+    """Write one file for each list, or nothing. Files that match the registry keep their comments and layout."""
     configuration = api.json("GET", "api/v1/configuration")
-    texts = {path: files.text_of(path) for path in files.files_in(folder, files.RECORDS)}
+    # Git may have changed the line endings.
+    texts = {path: files.text_of(path).replace("\r\n", "\n") for path in files.files_in(folder, files.RECORDS)}
     lists = {path: names for path, text in texts.items() if (names := files.find_lists(text))}
-    targets = {}
+    targets, matching_paths = {}, []
     for name, text in configuration["files"].items():
-        paths = [path for path in lists if name in lists[path]]
-        if not paths and text.strip() != f"{name}: []":
-            targets[folder / "configuration" / f"{name}.yaml"] = text
-        elif paths and _differs(api, name, {str(path): texts[path] for path in paths}):
-            if len(paths) > 1 or len(lists[paths[0]]) > 1 or paths[0].suffix.lower() == ".json":
-                raise Failure(
-                    f"Nothing was written. The {name} in {', '.join(map(str, paths))} differ from the registry, and "
-                    "only a YAML file with one whole list is overwritten. Pull to an empty folder, and compare."
-                )
-            targets[paths[0]] = text
+        own_texts = {path: texts[path] for path in lists if name in lists[path]}
+        if not own_texts:
+            if text.strip() != f"{name}: []":
+                targets[folder / "configuration" / f"{name}.yaml"] = text
+            continue
+        path = next(iter(own_texts))
+        is_replaceable = len(own_texts) == len(lists[path]) == 1 and path.suffix.lower() != ".json"
+        differs, waits, kept = _compare(api, name, text, own_texts)
+        if differs and not is_replaceable:
+            raise Failure(
+                f"Nothing was written. The {name} in {', '.join(map(str, own_texts))} differ from the registry, and "
+                "only a YAML file with one whole list is overwritten. Pull to an empty folder, and compare."
+            )
+        if differs or (kept and is_replaceable and (force or _is_as_pulled(texts[path]))):
+            targets[path] = text
+        elif kept:
+            print("\n".join(_describe_kept(kept)))
+        elif is_replaceable and not waits and not _has_comments(texts[path], text):
+            matching_paths.append(path)
+    if not force:
+        _refuse_edits([path for path in targets if path in texts and not _is_as_pulled(texts[path])])
+    for path in matching_paths:
+        if not _is_as_pulled(texts[path]):
+            files.write_text(path, _add_checksum(texts[path]))
     for path, text in targets.items():
-        files.write_text(path, text)
+        files.write_text(path, _add_checksum(text))
         print(f"{path}: written")
     if configuration["not_allowed"]:
         print(f"Left out, because this token may not read them: {', '.join(configuration['not_allowed'])}.")
@@ -108,8 +137,38 @@ def pull(api: Api, folder: Path) -> None:
         print("The configuration is unchanged.")
 
 
-def _differs(api: Api, name: str, texts: dict[str, str]) -> bool:
-    plan = api.json("POST", "api/v1/plan", json={"configuration": texts, "prune": True})["configuration"]
-    if any(change["list"] == name and change["action"] != "wait" for change in plan["changes"]):
-        return True
-    return bool(plan["problems"]) and not plan["changes"]
+def _compare(api: Api, name: str, registry_text: str, texts: dict[Path, str]) -> Comparison:
+    if [_remove_checksum(text) for text in texts.values()] == [registry_text]:
+        return Comparison(differs=False, waits=False, kept=[])
+    request = {"configuration": {str(path): text for path, text in texts.items()}, "prune": True}
+    plan = api.json("POST", "api/v1/plan", json=request)["configuration"]
+    actions = {change["action"] for change in plan["changes"] if change["list"] == name}
+    is_invalid = bool(plan["problems"]) and not plan["changes"]
+    kept = [entry for entry in plan["kept"] if entry["list"] == name]
+    return Comparison(differs=bool(actions - {"wait"}) or is_invalid, waits="wait" in actions, kept=kept)
+
+
+def _refuse_edits(paths: list[Path]) -> None:
+    if paths:
+        lines = [f"{path} has changed since it was pulled, or has no checksum from pull." for path in paths]
+        advice = "Nothing was written. See the differences with diff. Then apply them, or add --force to give them up."
+        raise Failure("\n".join([*lines, advice]))
+
+
+def _has_comments(text: str, registry_text: str) -> bool:
+    """A file with comments gets no new checksum, because a later pull would remove them."""
+    own_lines = set(_remove_checksum(text).splitlines()) - set(registry_text.splitlines())
+    return any(COMMENT.search(line) for line in own_lines)
+
+
+def _is_as_pulled(text: str) -> bool:
+    return text == _add_checksum(text)
+
+
+def _add_checksum(text: str) -> str:
+    content = _remove_checksum(text)
+    return f"# Written by pull, with the checksum {hashlib.sha256(content.encode()).hexdigest()[:16]}\n{content}"
+
+
+def _remove_checksum(text: str) -> str:
+    return CHECKSUM_LINE.sub("", text)

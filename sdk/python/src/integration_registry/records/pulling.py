@@ -11,7 +11,8 @@ from urllib.parse import quote
 from ..remote import integration_path
 from . import configuration, files
 from .api import Api
-from .errors import Failure, WrongUsage
+from .errors import Failure, Unreachable, WrongUsage
+from .reports import Step
 
 HASH = re.compile(r"[0-9a-f]{16}")
 """The part of a version's ETag that identifies its content."""
@@ -23,7 +24,7 @@ def pull(api: Api, args: Namespace) -> int:
     if args.to is None:
         raise WrongUsage("Name a folder with --to.")
     if args.configuration:
-        configuration.pull(api, args.to)
+        configuration.pull(api, args.to, force=args.force)
     if args.records:
         _pull_records(api, args)
     return 0
@@ -32,6 +33,7 @@ def pull(api: Api, args: Namespace) -> int:
 def _pull_records(api: Api, args: Namespace) -> None:
     existing = {file.stem: file for file in files.files_in(args.to, files.RECORDS)}
     requested = [api.json("GET", integration_path(name)) for name in args.integrations]
+    edited_paths = []
     for integration in requested or _list_integrations(api, args.revision):
         slug, version = integration["slug"], args.revision or integration["newest"]["version"]
         if not re.fullmatch(r"[a-z0-9][a-z0-9.-]*", slug) or slug == files.HOUSE_RULES:
@@ -39,15 +41,32 @@ def _pull_records(api: Api, args: Namespace) -> None:
         path = existing.get(slug, args.to / f"{slug}.yaml")
         if path.exists() and files.find_lists(files.text_of(path)):
             raise Failure(f"{path} has configuration, but is named like the integration {slug}. Rename it.")
-        if version == integration["newest"]["version"] and (state := _find_equal_state(api, path)):
-            _renew_base(path, _find_hash(state))
-            print(f"{path}: unchanged")
-            continue
-        text = _fetch_text(
-            api, f"{integration_path(slug)}/revisions/{quote(version, safe='')}", integration["name"], path
+        if not _pull_record(api, integration, version, path, force=args.force):
+            edited_paths.append(str(path))
+    if edited_paths:
+        raise Failure(
+            f"Not overwritten, because the registry hasn't saved their edits: {', '.join(edited_paths)}. "
+            "Apply them first, or add --force to give them up."
         )
-        files.write_text(path, text)
-        print(f"{path}: version {version}")
+
+
+def _pull_record(api: Api, integration: dict[str, Any], version: str, path: Path, *, force: bool) -> bool:
+    """Return False if the file stays as it is, because it has edits."""
+    step = _plan_file(api, path) if path.exists() else None
+    if step and step["difference"] and step["action"] == "none" and version == integration["newest"]["version"]:
+        # The file keeps its comments and layout.
+        _renew_base(path, _find_hash(step["state"]))
+        print(f"{path}: unchanged")
+        return True
+    url = f"{integration_path(integration['slug'])}/revisions/{quote(version, safe='')}"
+    text = _fetch_text(api, url, integration["name"], path)
+    # A file with withheld text matches no version, even as it was pulled.
+    has_edits = path.exists() and (step is None or step["has_edits"]) and files.text_of(path) != text
+    if has_edits and not force:
+        return False
+    files.write_text(path, text)
+    print(f"{path}: version {version}")
+    return True
 
 
 def _list_integrations(api: Api, revision: str) -> Iterator[dict[str, Any]]:
@@ -65,15 +84,15 @@ def _list_integrations(api: Api, revision: str) -> Iterator[dict[str, Any]]:
         query = (page["next"] or "").partition("?")[2]
 
 
-def _find_equal_state(api: Api, path: Path) -> str:
-    """Return the state of the newest version if the file has its content. It then keeps its comments and layout."""
-    if not path.exists():
-        return ""
+def _plan_file(api: Api, path: Path) -> Step | None:
+    """Return None if the registry refuses to read the file."""
     try:
-        [step] = api.json("POST", "api/v1/plan", json={"files": {path.name: files.text_of(path)}})["items"]
+        steps: list[Step] = api.json("POST", "api/v1/plan", json={"files": {path.name: files.text_of(path)}})["items"]
+    except Unreachable:
+        raise
     except Failure:
-        return ""
-    return str(step["state"]) if step["difference"] is not None and step["action"] == "none" else ""
+        return None
+    return steps[0]
 
 
 def _renew_base(path: Path, base: str) -> None:
