@@ -17,7 +17,7 @@ COMMON_STATUSES = frozenset({429, 503})
 
 def _render(contracts: list[Contract]) -> str:
     """Return JSON for `Retry(**arguments["retry"])` and `Timeout(**arguments["timeout"])`."""
-    policies = {}
+    policies: dict[str, Any] = {}
     for contract in contracts:
         policies |= _build_policies(contract)
     return json.dumps(policies, indent=2) + "\n"

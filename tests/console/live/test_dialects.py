@@ -31,7 +31,7 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
     assert all(library.label in page_text for library in DIALECTS)
     assert "Production: version 1.0, as it is live" in page_text
     assert (
-        ".NET (Http.Resilience) Untested At once Max retries "
+        ".NET (Http.Resilience) Untested At once 1 Max retries "
         "Retry on statuses, Connect timeout, Read timeout, Idempotent, Rate limit" in page_text
     )
     assert "gRPC service config Supported None of these contracts" in page_text
