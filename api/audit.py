@@ -17,8 +17,8 @@ from api.shapes import Shape
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Event
+from registry.services import log_reading
 from registry.services.audit import following
-from registry.services.review import comment_versions
 
 PARAMETERS = (
     query_parameter("since", "A day or a time, such as 2026-03-03T09:00:00Z. UTC without an offset. Default: all."),
@@ -48,6 +48,10 @@ class AuditEvent(Shape):
     """The request, as in `X-Request-ID`. May be empty."""
     details: dict[str, Any]
     """What the kind of event records, such as the values before and after."""
+    reasons: dict[str, str]
+    """The `reason` and `override_reason` of an action on dead letters, of which `details` only has the hashes. Empty
+    unless you are on call or an auditor.
+    """
     chain: str
     """The slug of the integration, or `registry`."""
     sequence: int
@@ -85,14 +89,15 @@ class AuditEventList(Endpoint):
         params["cursor"] = batch.cursor
         query = urlencode({name: text for name, text in params.items() if text})
         return AuditEvents(
-            items=[_serialize_event(event) for event in comment_versions.hide_earlier_texts(batch.events, by)],
+            items=[_serialize_event(event) for event in log_reading.prepare(batch.events, by)],
             next=f"{request.path}?{query}",
             has_more=batch.has_more,
         )
 
 
 def _serialize_event(event: Event) -> AuditEvent:
-    return AuditEvent.from_attributes(event, actor=event.actor.username if event.actor else None)
+    actor = event.actor.username if event.actor else None
+    return AuditEvent.from_attributes(event, actor=actor, reasons=dict(event.reasons))
 
 
 def _parse_since(text: str) -> datetime | None:

@@ -29,7 +29,7 @@ LABELS = {
     "status_page_url": "Status page",
     "holder": "Away",
 }
-FACTS = ("role", "environment", "system", "holder", "delegate", "reason", "note")
+FACTS = ("role", "environment", "system", "holder", "delegate", "reason", "override_reason", "note")
 """What else is worth a line, if an event has it."""
 DIGESTS = ("etag", "content_hash")
 LEAD = " (lead)"
@@ -98,7 +98,7 @@ def describe(events: Iterable[Event]) -> list[Entry]:
 
 
 def _list_fields(event: Event) -> Iterator[_Field]:
-    details = event.details
+    details = event.details | dict(event.reasons)
     if isinstance(details.get("changes"), list):
         yield from _list_record_fields(details["changes"])
     sides = {side: details[side] for side in ("before", "after") if details.get(side) not in (None, {})}

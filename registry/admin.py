@@ -8,6 +8,7 @@ from django.views.generic import RedirectView
 
 from registry.access import permissions
 from registry.models import ChainHead, Event, OutboxMessage, Person, Release
+from registry.services import log_reading
 
 
 class Site(admin.AdminSite):
@@ -45,6 +46,11 @@ class EventAdmin(ReadOnlyAdmin):
     list_display = ("id", "at", "actor_name", "kind", "subject")
     list_filter = ("kind",)
     show_full_result_count = False
+
+    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Event | None:
+        event = super().get_object(request, object_id, from_field)
+        assert isinstance(request.user, Person)
+        return next(log_reading.prepare([event], request.user)) if event else None
 
 
 @admin.register(OutboxMessage, site=site)

@@ -12,7 +12,7 @@ from typing import Any
 from celery import Task, shared_task
 from django.db import OperationalError, connection
 
-from registry.dead_letters import causes, design_sync, ledger
+from registry.dead_letters import causes, design_sync, ledger, reasons
 from registry.dead_letters.collection import collecting, earlier_messages, refreshing, schema_fetching
 from registry.dead_letters.connecting import connections, consumer_lag, depths, topic_settings
 from registry.dead_letters.content import content_search
@@ -147,6 +147,7 @@ harvest = define(
     design_sync.sync_idle_sources,
     refreshing.refresh_all,
     earlier_messages.mask_all,
+    reasons.compare_all,
 )
 drive_redrives = define(
     "drive_redrives",

@@ -20,8 +20,10 @@ from registry.models import (
     DeadLetterGroup,
     DeadLetterSource,
     Environment,
+    Event,
     GroupHour,
     Integration,
+    LetterReason,
     Person,
     RedriveAttempt,
     RedriveItem,
@@ -184,3 +186,12 @@ def park(*letters: DeadLetter, by: Person) -> None:
     """Store what a person's parking left in older databases. Today only the registry parks messages."""
     keys = [letter.pk for letter in letters]
     ledger.move_all(keys, DeadLetter.State.OPEN, DeadLetter.State.PARKED, by=by, reason="Later", at=timezone.now())
+
+
+def read_details(event: Event) -> dict[str, Any]:
+    """Return the event's data with the texts of its reasons in place of their hashes."""
+    details = event.details
+    for name in ("reason", "override_reason"):
+        if digest := details.pop(f"{name}_sha256", None):
+            details[name] = LetterReason.objects.get(pk=digest).text
+    return details

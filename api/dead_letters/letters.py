@@ -36,6 +36,7 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
+from registry.services.audit import letter_reasons
 
 SELECTOR_FIELDS = (
     *("error_class", "event_type", "origin", "consumer", "ordering_key", "wire_id", "assignee"),
@@ -187,6 +188,7 @@ class RedriveList(Endpoint):
         page = paginate(queryset, order="-requested_at", cursor=cursor, size=size)
         progress_by_job = jobs.load_progress(page.rows)
         may_read = permissions.may_read_messages(get_person(request), source.pk)
+        letter_reasons.hide_in_redrives(page.rows, get_person(request))
         fields = query_params.serialize_page(
             request, page, lambda job: serialize_redrive(job, progress_by_job[job.pk], may_read=may_read)
         )
@@ -221,7 +223,7 @@ class RedriveList(Endpoint):
             needs_evidence=body.needs_evidence,
             by=by,
         )
-        return build_json_response(serialize_redrive(job, may_read=True), status=201)
+        return build_json_response(_serialize_for(job, by), status=201)
 
 
 class RedriveDetail(Endpoint):
@@ -229,7 +231,7 @@ class RedriveDetail(Endpoint):
     def get(self, request: Request, key: int) -> shapes.Redrive:
         """Get a redrive with its current progress."""
         job = get_redrive(key)
-        return serialize_redrive(job, may_read=permissions.may_read_messages(get_person(request), job.source_id))
+        return _serialize_for(job, get_person(request))
 
     @describe_letters(shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive")
     def post(self, request: Request, key: int) -> shapes.Redrive:
@@ -242,7 +244,7 @@ class RedriveDetail(Endpoint):
             jobs.change_rate(job, body.rate_per_minute or 0, by=by)
         else:
             ACTIONS[body.act](job, by, body.reason)
-        return serialize_redrive(get_redrive(key), may_read=permissions.may_read_messages(by, job.source_id))
+        return _serialize_for(get_redrive(key), by)
 
 
 class ResolvedReports(Endpoint):
@@ -303,6 +305,11 @@ def serialize_source(source: DeadLetterSource) -> shapes.DeadLetterSource:
 def get_letter_fields(letter: DeadLetter) -> dict[str, object]:
     fields = {name: getattr(letter, name) for name in shapes.Letter.model_fields if name not in ("parent", "assignee")}
     return fields | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
+
+
+def _serialize_for(job: RedriveJob, by: Person) -> shapes.Redrive:
+    letter_reasons.hide_in_redrives([job], by)
+    return serialize_redrive(job, may_read=permissions.may_read_messages(by, job.source_id))
 
 
 def serialize_redrive(job: RedriveJob, progress: Progress | None = None, *, may_read: bool) -> shapes.Redrive:

@@ -300,7 +300,7 @@ class Redrive(Shape):
     wave: int
     """0 while one message is tried, 1 for the next ten, 2 for the rest. Up to 50 messages start at 2."""
     reason: str
-    """Why the messages are redriven."""
+    """Why the messages are redriven. If you may not read the reason, a sentence says so."""
     rate_per_minute: int
     """The maximum rate."""
     needs_second: str

@@ -10,7 +10,7 @@ from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Event
-from registry.services.review import comment_versions
+from registry.services import log_reading
 from registry.support import streaming
 
 
@@ -19,7 +19,7 @@ def audit_log(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A
     permissions.require_log_reader(get_user(request))
     write = make_writer(request, format, "the audit log")
     rows = log_filters.select_events(log_filters.parse(request.GET)).select_related("actor")
-    events = comment_versions.hide_earlier_texts(streaming.iterate(rows), get_user(request))
+    events = log_reading.prepare(streaming.iterate(rows), get_user(request))
     return write("trail", map(_build_row, events))
 
 
@@ -43,4 +43,6 @@ def _build_row(event: Event) -> Row:
         "previous_hash": event.previous_hash,
         "hash": event.hash,
         "at_utc": _format_for_spreadsheets(event.at),
+        "reason": event.reasons.get("reason", ""),
+        "override_reason": event.reasons.get("override_reason", ""),
     }

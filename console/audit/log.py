@@ -9,8 +9,8 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Event, Integration, Person, paginate
+from registry.services import log_reading
 from registry.services.audit import event_names, integrity
-from registry.services.review import comment_versions
 
 MAX_SUGGESTIONS = 200
 MAX_VERIFIED = 200_000
@@ -35,7 +35,7 @@ def audit_log(request: PageRequest) -> HttpResponse:
         "integrations": Integration.objects.order_by("name").values_list("name", flat=True)[:MAX_SUGGESTIONS],
         "is_unfolded": is_unfolded,
         "page": page,
-        "entries": logged_events.describe(comment_versions.hide_earlier_texts(page.rows, get_user(request))),
+        "entries": logged_events.describe(log_reading.prepare(page.rows, get_user(request))),
         "chain": chains[0] if len(chains) == 1 else "",
         "is_filtered": any(filters.values()),
     }

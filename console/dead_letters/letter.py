@@ -28,6 +28,7 @@ from registry.dead_letters.content import contents
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, LetterNote, Person, RedriveAttempt
+from registry.services.audit import letter_reasons
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import Conflict, DomainError
 from registry.support.shortening import shorten
@@ -107,7 +108,7 @@ def render_page(
     if tab in ("", "details"):
         context |= _describe_details(dead_letter, content)
     if tab in ("", "history"):
-        context |= _describe_history(dead_letter, content.mask)
+        context |= _describe_history(dead_letter, content.mask, by)
     template = "console/dead_letters/letter/pane.html" if tab else "console/dead_letters/letter/page.html"
     status = get_status(refusal) if refusal else HTTPStatus.OK
     return render(request, template, context | {"tab": tab, "tabs": TABS}, status=status)
@@ -165,7 +166,7 @@ def _describe_summary(dead_letter: DeadLetter, content: MaskedPayload, by: Perso
         "last_attempt": _select_attempts(dead_letter).first if dead_letter.is_result_unknown else None,
         "has_other_first_body": _has_other_first_body(dead_letter),
         **_describe_twin(dead_letter, by),
-        "last_reason": content.mask.redact(dead_letter.why),
+        "last_reason": "" if dead_letter.moved_by_id else content.mask.redact(dead_letter.why),
         "notes": _list_notes(dead_letter, content.mask, by),
         "edits": _list_edits(dead_letter, content.mask, by),
         "is_sent": dead_letter.state in (State.PUBLISHED, State.UNCERTAIN, State.RESOLVED, State.PRESUMED_RESOLVED),
@@ -188,8 +189,9 @@ def _describe_details(dead_letter: DeadLetter, content: MaskedPayload) -> dict[s
     }
 
 
-def _describe_history(dead_letter: DeadLetter, mask: Mask) -> dict[str, Any]:
+def _describe_history(dead_letter: DeadLetter, mask: Mask, by: Person) -> dict[str, Any]:
     moves = shorten(dead_letter.moves.select_related("by").order_by("-version"), MAX_MOVES, "steps of its history")
+    letter_reasons.hide_in_moves(dead_letter.source, moves, by)
     attempts = shorten(_select_attempts(dead_letter), MAX_MOVES, "attempts")
     return {
         "moves": letter_history.build_steps(moves, mask),
@@ -260,4 +262,6 @@ def _list_edits(dead_letter: DeadLetter, mask: Mask, by: Person) -> list[EditDis
     newest = list(all_edits[:MAX_COMPARED])
     older = all_edits.defer("body", "headers")[MAX_COMPARED:] if len(newest) == MAX_COMPARED else []
     diffs = edits.diff_edits(dead_letter, newest, by=by) if newest else {}
-    return edit_diffs.describe_edits([*newest, *older], diffs, mask)
+    listed_edits = [*newest, *older]
+    letter_reasons.hide_in_edits(dead_letter.source, listed_edits, by)
+    return edit_diffs.describe_edits(listed_edits, diffs, mask)

@@ -22,6 +22,7 @@ from registry.access import permissions
 from registry.dead_letters import edits
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.models import DeadLetter, Person
+from registry.services.audit import letter_reasons
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import DomainError
 
@@ -100,6 +101,7 @@ def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> Htt
         rows = edit_diffs.build_rows(edits.compare_input(theirs, body, headers))
         start = edits.start(dead_letter, base=base, by=by)
         context = _build_form_context(request, dead_letter, start, seen=conflict.newest.pk, typed=typed)
+        letter_reasons.hide_in_edits(dead_letter.source, [conflict.newest], by)
         context |= {"clash": conflict, "rows": rows, "problems": []}
         return render(request, EDIT_TEMPLATE, context, status=get_status(conflict))
     except DomainError as error:
@@ -126,6 +128,8 @@ def _build_form_context(
         ]
         if typed["body"] is not None:
             body = normalize_like_browser(typed["body"])
+    if start.newest:
+        letter_reasons.hide_in_edits(dead_letter.source, [start.newest], get_user(request))
     blank = [BLANK] * max(0, BLANK_ROWS - sum(field.is_new for field in fields))
     return {
         "letter": dead_letter,

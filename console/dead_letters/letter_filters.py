@@ -100,9 +100,11 @@ class LetterFilters:
         criteria["searches_closed"] = self.texts["search"] and self.state not in statuses.UNCLOSED
         return Selector.read(criteria | bounds, by=by).require_searchable(source)
 
-    def select_letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
-        """Return the matching messages, unordered. Raises Invalid."""
-        rows = self.build_selector(source, by).select(source)
+    def select_letters(
+        self, source: DeadLetterSource, by: Person, *, with_doubtful: bool = False
+    ) -> DeadLetterQuerySet:
+        """Return the matching messages, unordered: see `Selector.select`. Raises Invalid."""
+        rows = self.build_selector(source, by).select(source, with_doubtful=with_doubtful)
         return rows.filter(statuses.build_condition(self.state))
 
     @property

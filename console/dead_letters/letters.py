@@ -42,7 +42,8 @@ def export(request: PageRequest, source: int, format: str) -> HttpResponseBase: 
     by = get_user(request)
     letter_source = get_readable_source(source, by)
     filters = LetterFilters.from_query(request.GET, letter_source)
-    return letters_export.export(request, letter_source, filters.select_letters(letter_source, by), format)
+    letters = filters.select_letters(letter_source, by, with_doubtful=True)
+    return letters_export.export(request, letter_source, letters, format)
 
 
 def list_refusals(error: DomainError) -> list[Problem]:

@@ -37,9 +37,11 @@ from registry.dead_letters.redrives.selector import MAX_COUNTED
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
+    Person,
     count_capped,
 )
 from registry.models.dead_letters.letters import select_undecided
+from registry.services.audit import letter_reasons
 from registry.services.monitoring import queue_states
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
@@ -72,7 +74,7 @@ def render_page(request: PageRequest, source: DeadLetterSource, refusal: DomainE
     by, typed = get_user(request), SelectionForm.read(request)
     may_read = permissions.may_read_messages(by, source.pk)
     may_keep = permissions.may_manage_sources(by, source.owner)
-    context = _describe_source(source)
+    context = _describe_source(source, by)
     context |= {
         "may_read": may_read,
         "may_keep": may_keep,
@@ -109,14 +111,16 @@ def _describe_head(source: DeadLetterSource) -> dict[str, Any]:
     }
 
 
-def _describe_source(source: DeadLetterSource) -> dict[str, Any]:
+def _describe_source(source: DeadLetterSource, by: Person) -> dict[str, Any]:
     levels = trends.load_source_levels(source)
-    redrives = source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")
+    all_redrives = source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")
+    redrives = shorten(all_redrives, MAX_REDRIVES, "redrives")
+    letter_reasons.hide_in_redrives(redrives, by)
     return _describe_head(source) | {
         "risk": reading_modes.describe_risk(source, source.mode),
         "depths": small_charts.draw_depths(levels),
         "oldest": small_charts.draw_ages(levels),
-        "redrives": shorten(redrives, MAX_REDRIVES, "redrives"),
+        "redrives": redrives,
         "can_look": first_look.can_look(source),
     }
 

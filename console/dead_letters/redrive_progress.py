@@ -14,6 +14,7 @@ from registry.dead_letters.redrives.results import Result, describe_return_time
 from registry.dead_letters.redrives.route import is_few
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetterSource, RedriveJob
+from registry.services.audit import letter_reasons
 from registry.support.errors import Invalid
 
 WIDTH, HEIGHT = 1_000, 10
@@ -27,8 +28,6 @@ RESULT_STYLES = {
     Result.SENT: ("sending", "unknown"),
 }
 """The badge and the mark of each result. Only what was processed looks like a success."""
-NO_REASON = "Redriven without a reason"
-"""What the API and the events have if a person gave none."""
 WAVE_NAMES = ("the first message", "ten more", "the rest")
 
 
@@ -60,7 +59,7 @@ def build_segments(progress: Progress) -> tuple[Segment, ...]:
 
 def build_title(job: RedriveJob, may_read: bool) -> str:
     """Return the reason, or else what was sent. A search quotes messages, so only their readers see it."""
-    if job.reason != NO_REASON:
+    if job.reason not in (letter_reasons.NO_REASON, letter_reasons.HIDDEN):
         return job.reason
     title = format_count(job.total, "message") if job.total else "Messages"
     with suppress(Invalid):

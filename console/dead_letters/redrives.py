@@ -31,6 +31,7 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
+from registry.services.audit import letter_reasons
 from registry.services.notifications import redrive_notices
 from registry.support.errors import DomainError, Invalid
 from registry.support.shortening import shorten
@@ -79,6 +80,8 @@ def render_page(request: PageRequest, redrive_job: RedriveJob, refusal: Refusal 
         "console/dead_letters/redrives/standing.html" if is_partial else "console/dead_letters/redrives/redrive.html"
     )
     context = _build_status_context(request, redrive_job, by)
+    letter_reasons.hide_in_redrives([redrive_job], by)
+    letter_reasons.hide_in_edits(redrive_job.source, [item.edit for item in context["page"].rows if item.edit], by)
     if refusal:
         context |= _build_error_context(refusal, context)
     return render(request, template, context, status=get_status(refusal.error) if refusal else HTTPStatus.OK)
@@ -91,12 +94,10 @@ def all_redrives(request: PageRequest) -> HttpResponse:
     to_approve = all_jobs.awaiting_approval_by(by)
     waiting_for_me = shorten(to_approve.order_by("requested_at", "pk"), MAX_ACTIVE, "unfinished redrives")
     active = all_jobs.under_way().exclude(pk__in=[job.pk for job in waiting_for_me])
-    context = {
-        "may_read": permissions.may_redrive(by),
-        "to_second": waiting_for_me,
-        "moving": shorten(active.order_by("-requested_at", "-pk"), MAX_ACTIVE, "unfinished redrives"),
-        "page": paginate(all_jobs.ended(), order="-requested_at", cursor=read_cursor(request.GET)),
-    }
+    moving = shorten(active.order_by("-requested_at", "-pk"), MAX_ACTIVE, "unfinished redrives")
+    page = paginate(all_jobs.ended(), order="-requested_at", cursor=read_cursor(request.GET))
+    letter_reasons.hide_in_redrives([*waiting_for_me, *moving, *page.rows], by)
+    context = {"may_read": permissions.may_redrive(by), "to_second": waiting_for_me, "moving": moving, "page": page}
     return render(request, "console/dead_letters/redrives/list.html", context)
 
 

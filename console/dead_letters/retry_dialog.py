@@ -19,7 +19,6 @@ from console.current_user import get_user
 from console.dead_letters import redrive_checks, redrive_route, rereading, search_notes, stale_causes
 from console.dead_letters.forms import parse_rate
 from console.dead_letters.letter_filters import LetterFilters
-from console.dead_letters.redrive_progress import NO_REASON
 from console.error_pages import get_status, list_problems
 from console.forms.action_forms import ActionForm, LineField, NumberField, TextField, TextListField
 from console.forms.form_pages import FormData
@@ -38,6 +37,7 @@ from registry.dead_letters.redrives.route import is_few
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, PayloadEdit, Person, RedriveJob
+from registry.services.audit import letter_reasons
 from registry.support.errors import DomainError, Invalid, NotAllowed
 from registry.support.shortening import shorten
 
@@ -187,7 +187,7 @@ def _describe_plan(plan: Plan, typed: FormData, by: Person) -> dict[str, Any]:
         "posted": typed,
         "key": typed["idempotency_key"] or uuid4().hex,
         "renewed_parts": RENEWED_PARTS,
-        **_describe_edits(plan),
+        **_describe_edits(plan, by),
     }
 
 
@@ -288,7 +288,7 @@ def _start(plan: Plan, questions: list[Question], typed: FormData, by: Person) -
     refreshing.catch_up(plan.source, plan.selector.select(plan.source).of_state(DeadLetter.State.OPEN))
     return jobs.create_from_plan(
         replace(plan, choices=choices),
-        reason=typed["reason"] or NO_REASON,
+        reason=typed["reason"] or letter_reasons.NO_REASON,
         idempotency_key=typed["idempotency_key"],
         stop_percent=parse_number(typed["stop_percent"]) or 0,
         accepts_lost_failures=True,
@@ -309,12 +309,14 @@ def _link_invalid(plan: Plan) -> str:
     return reverse("source", args=[plan.source.pk], query={"letters": ",".join(map(str, keys))}) if keys else ""
 
 
-def _describe_edits(plan: Plan) -> dict[str, Any]:
+def _describe_edits(plan: Plan, by: Person) -> dict[str, Any]:
     """List the newest edits of the first messages that would be sent, and count the IDs of all."""
     if not any(part.edited for part in plan.ready_parts):
         return {}
     newest_edits = plan.select_edits()
+    listed_edits = shorten(newest_edits.annotate(has_new_id=edits.HAS_NEW_ID), MAX_NAMES, "edits")
+    letter_reasons.hide_in_edits(plan.source, listed_edits, by)
     return {
-        "edits": shorten(newest_edits.annotate(has_new_id=edits.HAS_NEW_ID), MAX_NAMES, "edits"),
+        "edits": listed_edits,
         "edited_ids": edits.count_ids(newest_edits.values("pk")),
     }

@@ -23,6 +23,8 @@ class SearchNotes:
     plain_operators: list[str]
     skips_masked_text: bool
     undecided_count: int
+    doubtful_count: int
+    """The matches that actions leave out."""
 
 
 def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | None, states: Q) -> SearchNotes | None:
@@ -47,6 +49,9 @@ def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | N
         may_be_text = term.may_be_text or Term(f"{term.field}:") in terms
         if is_done and term.field and term.field not in seen_fields and (term in idle_terms or not may_be_text):
             missing_fields.append(term.field)
+    doubtful_count = 0
+    if search.doubtful_matches:
+        doubtful_count = candidates.filter(pk__in=content_search.select_keys(search.doubtful_matches)).count()
     return SearchNotes(
         meaning=search_terms.join(clauses, needs_all=True).describe(),
         idle_exclusions=list(map(str, idle_exclusions)),
@@ -56,6 +61,7 @@ def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | N
         plain_operators=parsed.operators_read_as_words,
         skips_masked_text=bool(source.masked) and any(not term.field for term in terms),
         undecided_count=search.unreadable,
+        doubtful_count=doubtful_count,
     )
 
 

@@ -6,7 +6,7 @@ from django import forms
 
 from registry.models import Team, Webhook
 from registry.services.audit.chat_messages import DISRUPTIONS
-from registry.services.audit.webhook_queue import KINDS, REDRIVE_REPORTS
+from registry.services.audit.webhook_queue import OFFERED_KINDS, REDRIVE_REPORTS
 
 
 class EventGroup(NamedTuple):
@@ -61,7 +61,7 @@ class WebhookForm(forms.Form):
         label="Groups of events",
     )
     kinds = forms.MultipleChoiceField(
-        choices=list(KINDS.items()), required=False, widget=forms.CheckboxSelectMultiple, label="Also send"
+        choices=list(OFFERED_KINDS.items()), required=False, widget=forms.CheckboxSelectMultiple, label="Also send"
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 
@@ -75,7 +75,7 @@ class WebhookForm(forms.Form):
             kinds.update(GROUPS[name].kinds)
         if not kinds:
             self.add_error("groups", "Choose at least one event.")
-        return self.cleaned_data | {"kinds": [kind for kind in KINDS if kind in kinds]}
+        return self.cleaned_data | {"kinds": [kind for kind in OFFERED_KINDS if kind in kinds]}
 
     def clean_format(self) -> str:
         return self.cleaned_data["format"] or Webhook.Format.CLOUDEVENTS

@@ -8,8 +8,8 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import ledger, lineages, second_person
-from registry.dead_letters.content import content_search, payloads, sampling
+from registry.dead_letters import ledger, lineages, reasons, second_person
+from registry.dead_letters.content import content_search, payloads
 from registry.dead_letters.redrives import results
 from registry.dead_letters.subjects import format_subject
 from registry.design.attached_files import compute_digest
@@ -26,7 +26,7 @@ from registry.models import (
 from registry.models.dead_letters.redrives import IS_SENT
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.validation import clean_remark, clean_text
+from registry.services.validation import clean_text
 from registry.support.errors import Conflict
 
 MAX_NOTE_LENGTH = 5_000
@@ -131,6 +131,7 @@ def discard(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: P
     count = _move_letters(source, keys, DISCARDABLE, State.DISCARDED, "letter.discarded", reason=reason, by=by)
     discarded_letters = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.DISCARDED)
     deleted_keys = [letter.pk for letter in discarded_letters] + lineages.list_abandoned_failures(discarded_letters)
+    reasons.compare_before_deletion(source, deleted_keys)
     payloads.delete(deleted_keys)
     content_search.forget_content(source, deleted_keys)
     return count
@@ -175,7 +176,6 @@ def settle_all_uncertain(job: RedriveJob, *, arrived: bool, seen: int, reason: s
 def _settle(
     source: DeadLetterSource, active_job: RedriveJob | None, keys: list[int], *, arrived: bool, reason: str, by: Person
 ) -> None:
-    reason = sampling.redact_reason(reason, source, DeadLetter.objects.filter(pk__in=keys))
     now = timezone.now()
     if arrived:
         item_state = ItemState.SENT
@@ -184,12 +184,13 @@ def _settle(
     else:
         item_state = ItemState.REFUSED
     RedriveItem.objects.filter(letter__in=keys, state=ItemState.UNCERTAIN).update(
-        state=item_state, note=f"{by.name}: {reason}"[:500], settled_at=None if item_state == ItemState.WAITING else now
+        state=item_state, note=f"Decided by {by.name}.", settled_at=None if item_state == ItemState.WAITING else now
     )
     ledger.move_all(keys, State.UNCERTAIN, State.PUBLISHED if arrived else State.OPEN, by=by, reason=reason, at=now)
     if active_job and not arrived:
         ledger.move_all(keys, State.OPEN, State.QUEUED, by=by, reason=f"Redrive {active_job.pk}", at=now)
-    _record_event("letter.settled", source, keys, by=by, why=reason, arrived=arrived)
+    reason_hash = reasons.store(source, reason, keys)
+    _record_event("letter.settled", source, keys, by=by, reason_sha256=reason_hash, arrived=arrived)
 
 
 @transaction.atomic
@@ -241,7 +242,6 @@ def _move_letters(
     states_by_id = dict(letters.filter(state__in=from_states).select_for_update().values_list("pk", "state"))
     if not states_by_id:
         raise Conflict("None of them is in a state that allows this.", "Reload the page.")
-    reason = sampling.redact_reason(reason, source, DeadLetter.objects.filter(pk__in=states_by_id))
     now = timezone.now()
     for state in from_states:
         ledger.move_all(
@@ -252,13 +252,13 @@ def _move_letters(
             reason=reason,
             at=now,
         )
-    _record_event(kind, source, sorted(states_by_id), by=by, why=reason)
+    _record_event(kind, source, sorted(states_by_id), by=by, reason_sha256=reasons.store(source, reason, states_by_id))
     return len(states_by_id)
 
 
 def _validate_reason(reason: str, by: Person) -> str:
     permissions.require_letter_editor(by)
-    return clean_remark("why", reason, required=True)
+    return reasons.clean("why", reason, required=True)
 
 
 def _record_event(kind: str, source: DeadLetterSource, keys: list[int], *, by: Person, **extra_data: object) -> None:

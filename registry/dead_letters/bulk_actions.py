@@ -13,7 +13,7 @@ from django.db.models import Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import actions, duplicates, second_person
+from registry.dead_letters import actions, duplicates, reasons, second_person
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Conflict
@@ -163,6 +163,9 @@ def apply(preview: BulkPreview, confirmation: Confirmation, *, reason: str, by: 
     keys = [key for key, version in _select_versions(letters) if version == confirmation.versions[key]]
     if not keys:
         raise Conflict("None of the selected messages can be changed this way.", "Reload the page.")
+    if BULK_ACTIONS[preview.act].needs_reason and len(keys) > BATCH:
+        # The reason of the first batch may quote a message of the last.
+        reasons.store(preview.source, reasons.clean("why", reason, required=True), keys)
     run = BULK_ACTIONS[preview.act].do
     count = 0
     for start in range(0, len(keys), BATCH):

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from django.db import transaction
 from django.db.models import Exists, OuterRef, Q
 
-from registry.dead_letters import ledger
+from registry.dead_letters import ledger, reasons
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY
@@ -30,6 +30,7 @@ def expire(source: DeadLetterSource, at: datetime, limit: int) -> int:
     reason = f"Its retention period of {source.retention_days} days is over."
     for state in SET_ASIDE:
         ledger.move_all(locked_keys, state, State.EXPIRED, reason=reason, at=at)
+    reasons.compare_before_deletion(source, locked_keys)
     payloads.delete(locked_keys)
     return len(locked_keys)
 

@@ -57,7 +57,6 @@ def _load_waiting_redrives(by: Person, granted: frozenset[str]) -> list[Any]:
         "question",
         "source__place",
         "source__integration__slug",
-        "reason",
         "requested_at",
         *source_fields,
         *list_name_fields("requested_by"),

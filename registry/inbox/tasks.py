@@ -151,7 +151,7 @@ def _describe_size(review: Any) -> str:
 
 def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[Task]:
     for job in jobs:
-        urgency, text, action = DUE, f"{job.requested_by.name}: {job.reason}", "Approve"
+        urgency, text, action = DUE, f"{job.source.place}: {job.requested_by.name} asks for approval.", "Approve"
         kind = TaskKind.APPROVE_REDRIVE
         if job.question or job.state == RedriveJob.State.PAUSED:
             question = job.get_question_display() or "It is paused."

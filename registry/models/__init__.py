@@ -35,6 +35,7 @@ from .dead_letters.letters import (
     Payload,
     PayloadEdit,
 )
+from .dead_letters.reasons import LetterReason
 from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
 from .live.instances import Instance, InstanceReport, SharedLimit

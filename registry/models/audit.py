@@ -1,6 +1,8 @@
 """The audit log: one immutable event per change, chained by hashes that the database computes (migration 0002)."""
 
 import json
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Any
 
 from django.db import models
@@ -63,6 +65,9 @@ class Event(models.Model):
     data = models.TextField(default="{}")
     previous_hash = models.CharField(max_length=64, db_default="")
     hash = models.CharField(max_length=64, db_default="")
+
+    reasons: Mapping[str, str] = MappingProxyType({})
+    """What the reader may see of its reasons about dead letters: see `registry.services.log_reading`."""
 
     objects = EventQuerySet.as_manager()
 

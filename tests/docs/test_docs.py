@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from registry.services.audit.webhook_queue import KINDS
+from registry.services.audit.webhook_queue import OFFERED_KINDS
 from server import references
 
 PROJECT = Path(__file__).parents[2]
@@ -71,7 +71,7 @@ def test_every_metric_is_in_the_reference() -> None:
 
 def test_every_event_of_a_webhook_is_in_the_reference() -> None:
     reference = (PROJECT / "docs/connect/notifications.md").read_text(encoding="utf-8")
-    assert {kind: label for label, kind in re.findall(r"\| (.+) \| `registry\.(.+)` \|", reference)} == KINDS
+    assert {kind: label for label, kind in re.findall(r"\| (.+) \| `registry\.(.+)` \|", reference)} == OFFERED_KINDS
 
 
 def test_every_command_is_in_the_reference() -> None:

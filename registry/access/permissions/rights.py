@@ -1,5 +1,7 @@
 """Whether a user may do something."""
 
+from enum import Enum, auto
+
 from django.db.models import Exists, Model, OuterRef, Q, QuerySet, Value
 
 from registry.access import scoping
@@ -235,6 +237,21 @@ def may_cancel_redrive(person: Person, job: RedriveJob) -> bool:
 def may_reveal(person: Person) -> bool:
     """Whether the user may reveal hidden values of dead letters, with a reason."""
     return has_permission(person, "reveal_letters")
+
+
+class ReasonAccess(Enum):
+    """How much someone reads of the reasons about dead letters."""
+
+    AS_WRITTEN = auto()
+    COMPARED = auto()
+    IN_UNMASKED_SOURCES = auto()
+
+
+def get_reason_access(person: Person) -> ReasonAccess:
+    granted = get_permissions(person)
+    if "reveal_letters" in granted:
+        return ReasonAccess.AS_WRITTEN
+    return ReasonAccess.COMPARED if "audit" in granted else ReasonAccess.IN_UNMASKED_SOURCES
 
 
 def may_manage_sources(person: Person, owner: Integration | Team) -> bool:

@@ -15,7 +15,7 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, Person
-from registry.services.audit import events
+from registry.services.audit import events, letter_reasons
 from registry.support import streaming
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.sealing import SourceCipher
@@ -44,15 +44,16 @@ def export(
     }
     subject = format_subject(source)
     events.record("letter.exported", by=by, integration=source.integration, subject=subject, data=event_data)
-    return _add_contents(source, streaming.iterate(logged_letters.values(*columns)))
+    return _add_contents(source, streaming.iterate(logged_letters.values(*columns)), by)
 
 
-def _add_contents(source: DeadLetterSource, rows: Iterable[Row]) -> Iterator[Row]:
+def _add_contents(source: DeadLetterSource, rows: Iterable[Row], by: Person) -> Iterator[Row]:
     cipher = SourceCipher(source.sealed_key)
     schemas = SourceSchemas(source)
     for batch in _split_by_size(rows):
         stored_payloads = Payload.objects.in_bulk([row["id"] for row in batch])
         edits_by_letter = {edit.letter_id: edit for edit in edits.select_newest(stored_payloads)}
+        letter_reasons.hide_in_edits(source, edits_by_letter.values(), by)
         for row in batch:
             payload = payloads.try_decrypt(stored_payloads.get(row["id"]), cipher)
             if payload is None:
@@ -93,7 +94,7 @@ def _serialize_edit(edit: PayloadEdit, original: PlainPayload, schemas: SourceSc
     edited = mask_payload(after, Mask(schemas.source.masked).bind(before, after))
     return {
         "by": edit.by.username,
-        "reason": edited.mask.redact(edit.reason),
+        "reason": edit.reason,
         "body": edited.body,
         "body_form": edited.form,
         "body_is_cut": edited.is_cut,

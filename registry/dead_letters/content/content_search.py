@@ -4,7 +4,7 @@ A search starts in the request. If that takes more than a moment, the worker con
 """
 
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from contextlib import suppress
 from datetime import datetime, timedelta
 
@@ -92,9 +92,9 @@ def continue_searches() -> None:
             return
 
 
-def select_matches(search: LetterSearch) -> RawSQL:
-    """Select the keys of the matches as one parameter, because there may be very many."""
-    return RawSQL("SELECT unnest(%s::bigint[])", ["{" + ",".join(map(str, search.matches)) + "}"])
+def select_keys(keys: Iterable[int]) -> RawSQL:
+    """Select the keys of matches as one parameter, because there may be very many."""
+    return RawSQL("SELECT unnest(%s::bigint[])", ["{" + ",".join(map(str, keys)) + "}"])
 
 
 def has_excluded_nothing(search: LetterSearch, position: int, letters: QuerySet[DeadLetter]) -> bool:
@@ -111,6 +111,7 @@ def forget_content(source: DeadLetterSource, keys: Collection[int]) -> None:
         if not matched_keys:
             continue
         search.matches = [key for key in search.matches if key not in matched_keys]
+        search.doubtful_matches = [key for key in search.doubtful_matches if key not in matched_keys]
         search.examined -= len(matched_keys)
         with suppress(DecryptionError):
             _examine(search, list(DeadLetter.objects.filter(pk__in=matched_keys)))
@@ -202,6 +203,8 @@ def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
         if isinstance(matcher, TermMatcher):
             is_match, positions = matcher.explain(column_text, payload)
             _record_exclusions(search, letter, positions)
+            if is_match and matcher.is_doubtful(column_text, payload):
+                search.doubtful_matches.append(letter.pk)
             search.seen_fields = sorted(matcher.seen_fields)
         else:
             is_match = matcher.examine(column_text, payload)

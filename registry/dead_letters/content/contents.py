@@ -9,10 +9,10 @@ from django.db.models import prefetch_related_objects
 from registry.access import permissions
 from registry.brokers import OutgoingMessage
 from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS
-from registry.dead_letters import failure_headers
+from registry.dead_letters import failure_headers, reasons
 from registry.dead_letters.actions import record_letter_event
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.content import conventions, flat_entries, masking, payloads, sampling, suggestions
+from registry.dead_letters.content import conventions, flat_entries, masking, payloads, suggestions
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -24,7 +24,7 @@ from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.dead_letters.letters import GENERATED_ID
 from registry.models.dead_letters.sources import CONVENTIONS
-from registry.services.validation import clean_remark, normalize_like_browser, truncate
+from registry.services.validation import normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.sealing import SourceCipher
 
@@ -161,7 +161,8 @@ def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
     value = masking.get_value_at(payload, matches[0]) if len(matches) == 1 else None
     if value is None:
         raise Conflict("Nothing is hidden there.", "Choose one of the hidden values.")
-    event_data = {"letter": letter.pk, "path": truncate(matches[0], MAX_PATH_LENGTH), "reason": reason}
+    event_data = {"letter": letter.pk, "path": truncate(matches[0], MAX_PATH_LENGTH)}
+    event_data["reason_sha256"] = reasons.store(letter.source, reason, [letter.pk])
     if len(matches[0]) > MAX_PATH_LENGTH:
         event_data["path_sha256"] = compute_digest(matches[0].encode(errors="replace"))
     record_letter_event(letter, "letter.revealed", event_data, by=by)
@@ -176,7 +177,9 @@ def download(letter: DeadLetter, *, reason: str, by: Person) -> bytes:
 
 def _download(letter: DeadLetter, reason: str, *, by: Person) -> bytes:
     body = payloads.decrypt(letter).body
-    event_data = {"letter": letter.pk, "reason": reason, "sha256": compute_digest(body), "size": len(body)}
+    event_data = {"letter": letter.pk, "sha256": compute_digest(body), "size": len(body)}
+    if reason:
+        event_data["reason_sha256"] = reasons.store(letter.source, reason, [letter.pk])
     record_letter_event(letter, "letter.downloaded", event_data, by=by)
     return body
 
@@ -194,5 +197,4 @@ def download_unmasked(letter: DeadLetter, *, by: Person) -> bytes:
 
 def _validate_reveal(letter: DeadLetter, reason: str, by: Person) -> str:
     permissions.require_revealer(by)
-    reason = clean_remark("reason", reason, required=True)
-    return sampling.redact_reason(reason, letter.source, DeadLetter.objects.filter(pk=letter.pk))
+    return reasons.clean("reason", reason, required=True)

@@ -8,10 +8,10 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any
 
-from registry.dead_letters.content import card_numbers, credential_labels, hidden_values, readings
+from registry.dead_letters.content import credential_labels, hidden_values, readings
 from registry.dead_letters.content.hidden_values import HIDDEN, HiddenValues, Span
 from registry.dead_letters.content.readings import Reading
-from registry.design import secret_text
+from registry.design import card_numbers, secret_text
 
 MIN_COPY_LENGTH = 4
 MIN_NUMBER_COPY_LENGTH = 6

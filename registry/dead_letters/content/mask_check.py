@@ -4,11 +4,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Any
 
-from registry.dead_letters.content import conventions, masking, sampling
+from registry.dead_letters.content import conventions, masking, payloads
 from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
-from registry.models import DeadLetterSource
+from registry.models import DeadLetterSource, Payload
+from registry.support.sealing import SourceCipher
 
+SAMPLE_SIZE = 50
+MAX_BYTES = 1_000_000
 Path = tuple[str, ...]
 
 
@@ -16,9 +20,30 @@ def check_latest(source: DeadLetterSource) -> list[str] | None:
     """Return the unmatched masks, or None without a message to read. Only for people who may read the messages."""
     if not source.masked:
         return []
-    latest = sampling.decode_latest(source, source.letters.all())
+    latest = _decode_latest(source)
     first = next(latest, None)
     return list_unmatched(source.masked, chain([first], latest)) if first else None
+
+
+def _decode_latest(source: DeadLetterSource) -> Iterator[DecodedPayload]:
+    """Decode the latest messages lazily, up to a size limit, because a page is waiting."""
+    keys, stored_size = [], 0
+    for key, size in source.letters.filter(payload__isnull=False).values_list("pk", "size")[:SAMPLE_SIZE]:
+        if stored_size <= MAX_BYTES:
+            keys.append(key)
+            stored_size += size
+    if not keys or payloads.find_decryption_problem(source):
+        return
+    cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
+    decoded_size = 0
+    # The second query only runs if the latest message isn't enough.
+    for stored_payload in chain(Payload.objects.filter(pk=keys[0]), Payload.objects.filter(pk__in=keys[1:])):
+        if payload := payloads.try_decrypt(stored_payload, cipher):
+            sample = schemas.decode(payload)
+            decoded_size += len(sample.body)
+            yield sample
+        if decoded_size > MAX_BYTES:
+            return
 
 
 def list_unmatched(names: Sequence[str], samples: Iterable[DecodedPayload]) -> list[str]:

@@ -160,8 +160,10 @@ class Mask:
 
     def redact(self, text: str, *, with_parts: bool = True) -> str:
         """Return the text with dots in place of masked values and credentials."""
-        spans = chain(self.values.find_spans(text, with_parts=with_parts), self.credentials.find_spans(text))
-        return hidden_values.replace_spans(text, spans)
+        return hidden_values.replace_spans(text, self.find_spans(text, with_parts=with_parts))
+
+    def find_spans(self, text: str, *, with_parts: bool = True) -> Iterator[hidden_values.Span]:
+        return chain(self.values.find_spans(text, with_parts=with_parts), self.credentials.find_spans(text))
 
     def redact_copies(self, text: str) -> str:
         """Redact a text that isn't a sentence. A short value or a part of one is a coincidence there."""

@@ -49,7 +49,10 @@ def store(source: DeadLetterSource, letters: Iterable[tuple[DeadLetter, BrokerMe
 
 
 def delete(letters: Iterable[int]) -> None:
-    """Delete the payloads of these messages, with their edits and search values. The rows of the messages stay."""
+    """Delete the payloads of these messages, with their edits and search values. The rows of the messages stay.
+
+    Call `reasons.compare_before_deletion` first.
+    """
     keys = list(letters)
     Payload.objects.filter(letter__in=keys).delete()
     DeadLetter.objects.filter(pk__in=keys).exclude(facts={}, sealed_wire_id=None).update(facts={}, sealed_wire_id=None)

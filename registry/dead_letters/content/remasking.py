@@ -7,6 +7,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import connection
 from django.db.models import Case, F, Func, Q, TextField, Value, When
 
+from registry.dead_letters import reasons
 from registry.dead_letters.collection import parsing, refreshing
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
@@ -39,6 +40,7 @@ def hide_newly_masked(source: DeadLetterSource, before: Mapping[str, Any]) -> No
         _hide(source, Mask(before["masked"]), Mask(source.masked))
         _hide_errors(source)
         _forget_searches(source)
+        reasons.compare_again(source)
     if source.masked != before["masked"]:
         source.searches.all().delete()
     has_new_searchable = set(source.searchable) - set(before["searchable"])

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from fnmatch import fnmatchcase
 from functools import cache
 
-from registry.dead_letters.content import masked_matching, search_parsing, search_terms
+from registry.dead_letters.content import masked_matching, masking, search_parsing, search_terms
 from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.search_terms import Condition, Term
@@ -14,7 +14,7 @@ from registry.dead_letters.decoding import DecodedPayload
 from registry.design.record.findings import Problem
 from registry.support.errors import Invalid
 
-GRAMMAR = 3
+GRAMMAR = 4
 """The version of the search language. What is stored names it, so that a later version can tell."""
 _VALUE_END = r"""(?=[.:!?]*(?:[\s,;)\]}>"']|$)|&[\w.-]+=)"""
 """What ends a value in an error's text. A full stop only does at the end of a sentence."""
@@ -59,6 +59,25 @@ class TermMatcher:
             return is_match, []
         return False, [position for position, term in enumerate(self.exclusions) if answer(term) is False]
 
+    def is_doubtful(self, column_text: str, payload: DecodedPayload | None) -> bool:
+        """Whether a message that matches might not if nothing in it were masked. No masked value is compared."""
+        if not self.exclusions:
+            return False
+        read_fields = cache(lambda: VisibleFields(payload, self.mask) if payload else None)
+        has_masked_text = cache(lambda: HIDDEN in column_text or not payload or _has_masked_part(payload, self.mask))
+
+        def prove(term: Term) -> bool | None:
+            fields = read_fields() if term.field else None
+            if term.is_negated and not (fields and fields.find_paths(term.field)):
+                if term.text and has_masked_text():
+                    return None
+                if term.field and _may_be_hidden_in_error(term.field, column_text):
+                    return None
+            is_found = self._find(term, column_text, payload, fields)
+            return None if is_found is None else is_found != term.is_negated
+
+        return not _evaluate(self.condition, prove)
+
     def _find(
         self, term: Term, column_text: str, payload: DecodedPayload | None, fields: VisibleFields | None
     ) -> bool | None:
@@ -96,6 +115,19 @@ def _evaluate(condition: Condition, answer: Callable[[Term], bool | None]) -> bo
         elif is_match != condition.needs_all:
             return is_match
     return condition.needs_all if is_known else None
+
+
+def _has_masked_part(payload: DecodedPayload, mask: Mask) -> bool:
+    if not mask.paths:
+        return bool(mask.bind(payload))
+    content = masking.mask_payload(payload, mask)
+    return content.is_hidden or HIDDEN in content.key
+
+
+def _may_be_hidden_in_error(field: str, column_text: str) -> bool:
+    """Whether the error is masked as a whole, or has a value for the field with a masked part."""
+    pattern = rf"""^{HIDDEN}$|\b{re.escape(field)}=(?:"[^"\n]*|'[^'\n]*|\S*){HIDDEN}"""
+    return bool(re.search(pattern, column_text, re.IGNORECASE | re.MULTILINE))
 
 
 def _has_field(name: str, column_text: str, fields: VisibleFields | None) -> bool:

@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.brokers import BrokerMessage, Headers
-from registry.dead_letters import actions
+from registry.dead_letters import actions, reasons
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import masking, payloads, watermill_entries
@@ -27,6 +27,7 @@ from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
 from registry.models.dead_letters.letters import GENERATED_ID
 from registry.services import locks
+from registry.services.audit import letter_reasons
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 from registry.support.errors import Conflict, Invalid
 
@@ -139,8 +140,8 @@ def edit(
         letter=locked_letter,
         by=by,
         at=timezone.now(),
-        # A redrive's pages show the reason without reading the message.
-        reason=truncate(mask.redact(reason), MAX_REMARK_LENGTH),
+        # The reason may quote a new masked value, which the stored message doesn't have.
+        reason=truncate(letter_reasons.hide_card_numbers(mask.bind(after).redact(reason)), MAX_REMARK_LENGTH),
         wire_id=wire_id,
         schema_problem=parsing.find_schema_problem(locked_letter, encoded),
         summary=truncate(edit_diff.compare(base_payload.original, after, mask.names).summary, 300),
@@ -182,7 +183,7 @@ def _record_edit(
         "letter": payload_edit.letter_id,
         "edit": payload_edit.pk,
         "base": base or None,
-        "reason": payload_edit.reason,
+        "reason_sha256": reasons.store(payload_edit.letter.source, payload_edit.reason, [payload_edit.letter_id]),
         "is_new_event": is_new_event,
         "sha256": {"before": compute_digest(before.encoded_body), "after": payload_edit.sha256},
         "headers": _list_changed_headers(before.opened.headers, after.headers),

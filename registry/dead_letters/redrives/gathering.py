@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
-from registry.dead_letters import edits, ledger, second_person
+from registry.dead_letters import edits, ledger, reasons, second_person
 from registry.dead_letters.collection import refreshing, rereading
 from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import holds, jobs, skipped_envelopes, stored_selectors, targets, twins
@@ -136,6 +136,7 @@ def _finish_gathering(job: RedriveJob, routes: list[Route]) -> None:
     job.save(
         update_fields=("total", "wave", "second_because", "needs_second", "version", "state", "ended_at", "trouble")
     )
+    reasons.compare_first(job)
     if job.state == JobState.FINISHED:
         jobs.record_event("redrive.finished", job, by=None, sent=0)
     elif job.state == JobState.AWAITING_APPROVAL:

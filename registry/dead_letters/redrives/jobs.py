@@ -11,8 +11,7 @@ from django.db.models.functions import Coalesce, NullIf
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import destinations, ledger
-from registry.dead_letters.content import sampling
+from registry.dead_letters import destinations, ledger, reasons
 from registry.dead_letters.redrives import holds, results, stored_selectors, targets
 from registry.dead_letters.redrives.holds import Hold
 from registry.dead_letters.redrives.plan import MAX_RATE, Plan, make_plan
@@ -22,10 +21,10 @@ from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.services import locks
-from registry.services.audit import events
+from registry.services.audit import events, letter_reasons
 from registry.services.background import queues
 from registry.services.notifications import redrive_notices
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.shortening import shorten
 
@@ -160,10 +159,7 @@ def create_from_plan(
         validator.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
     _check_rate(validator, plan.max_rate, plan.requested_rate)
     validator.raise_if_invalid()
-    if source.masked:
-        letters = plan.selector.select(source).of_state(DeadLetter.State.OPEN)
-        reason = sampling.redact_reason(reason, source, letters)
-        override_reason = sampling.redact_reason(override_reason, source, letters)
+    reason, override_reason = map(letter_reasons.hide_card_numbers, (reason, override_reason))
     with transaction.atomic():
         locks.lock_owner(source)
         if existing_job := RedriveJob.objects.filter(idempotency_key=key).first():
@@ -196,10 +192,11 @@ def create_from_plan(
         return start(job, by=by) if starts else job
 
 
-def clean_comment(job: RedriveJob, field: str, text: str, *, required: bool = False) -> str:
-    """Validate a reason or a note about a redrive, and hide the masked values of its messages."""
-    letters = DeadLetter.objects.filter(pk__in=job.items.order_by("position").values("letter")[: sampling.SAMPLE_SIZE])
-    return sampling.redact_reason(clean_remark(field, text, required=required), job.source, letters)
+def store_reason(job: RedriveJob, reason: str) -> dict[str, str]:
+    """Store what a person wrote about a redrive, and return what its event has instead."""
+    if reason in ("", letter_reasons.NO_REASON):
+        return {}
+    return {"reason_sha256": reasons.store_for_redrive(job, reason)}
 
 
 def select_approvers(job: RedriveJob) -> QuerySet[Person]:
@@ -224,10 +221,11 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
     _set_state(locked_job, State.SELECTING, started_at=timezone.now(), is_report_due=True)
     event_data = {
         "selector": stored_selectors.hide_values(locked_job),
-        "reason": locked_job.reason,
+        **store_reason(locked_job, locked_job.reason),
         "rate_per_minute": locked_job.rate_per_minute,
     }
-    event_data |= {"override_reason": locked_job.override_reason} if locked_job.override_reason else {}
+    if locked_job.override_reason:
+        event_data["override_reason_sha256"] = reasons.store_for_redrive(locked_job, locked_job.override_reason)
     if locked_job.sends_envelopes:
         event_data["sends_envelopes"] = True
     if locked_job.included:
@@ -239,14 +237,14 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
 @transaction.atomic
 def approve(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Approve the redrive as the second user."""
-    note = clean_comment(job, "note", note)
+    note = reasons.clean("note", note)
     locked_job = lock_job(job)
     permissions.require_redrive_approver(by, locked_job)
     _require_state(locked_job, State.AWAITING_APPROVAL)
     destinations.confirm_used(locked_job, approver=by)
     _set_state(locked_job, get_sending_state(locked_job), approved_by=by, approved_at=timezone.now())
-    record_event("redrive.approved", locked_job, by=by, note=note, letters=locked_job.total)
-    redrive_notices.notify_approved(locked_job, note, by=by)
+    record_event("redrive.approved", locked_job, by=by, letters=locked_job.total, **store_reason(locked_job, note))
+    redrive_notices.notify_approved(locked_job, by=by)
     return locked_job
 
 
@@ -256,7 +254,7 @@ def pause(job: RedriveJob, *, reason: str = "", by: Person) -> RedriveJob:
     always safe.
     """
     locked_job = _lock_for_control(job, by)
-    reason = clean_comment(job, "why", reason) or f"By {by.name}, without a reason."
+    reason = reasons.clean("why", reason) or f"By {by.name}, without a reason."
     _require_state(locked_job, *MOVING)
     halt(locked_job, reason, by=by)
     return locked_job
@@ -265,7 +263,7 @@ def pause(job: RedriveJob, *, reason: str = "", by: Person) -> RedriveJob:
 @transaction.atomic
 def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Continue a paused redrive. Failures before this point no longer count towards the stop limit."""
-    note = clean_comment(job, "note", note)
+    note = reasons.clean("note", note)
     locked_job = _lock_for_control(job, by)
     _require_state(locked_job, State.PAUSED)
     if refusal := find_refusal(load_routes(locked_job)):
@@ -279,7 +277,7 @@ def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
         setbacks=0,
         next_send_at=None,
     )
-    record_event("redrive.resumed", locked_job, by=by, note=note)
+    record_event("redrive.resumed", locked_job, by=by, **store_reason(locked_job, note))
     return locked_job
 
 
@@ -327,7 +325,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     """
     locked_job = lock_job(job)
     permissions.require_redrive_canceller(by, locked_job)
-    reason = clean_comment(job, "why", reason, required=True)
+    reason = reasons.clean("why", reason, required=True)
     if locked_job.state in ENDED:
         raise Conflict(f"It is {locked_job.get_state_display().lower()} already.", "There is nothing to cancel.")
     now = timezone.now()
@@ -342,8 +340,8 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     )
     count = waiting.update(state=ItemState.CANCELLED, settled_at=now)
     _set_state(locked_job, State.CANCELLED, ended_at=now, trouble="", paused_because="", question="")
-    record_event("redrive.cancelled", locked_job, by=by, why=reason, given_back=count)
-    redrive_notices.notify_cancelled(locked_job, reason, by=by)
+    record_event("redrive.cancelled", locked_job, by=by, given_back=count, **store_reason(locked_job, reason))
+    redrive_notices.notify_cancelled(locked_job, by=by)
     return locked_job
 
 
@@ -386,7 +384,8 @@ def halt(job: RedriveJob, reason: str, *, by: Person | None) -> None:
     """Pause a redrive whose row is locked. `by` is None if it paused itself."""
     question = "" if by else RedriveJob.Question.PAUSED
     _set_state(job, State.PAUSED, paused_because=reason[:500], trouble="", question=question, is_question_new=True)
-    record_event("redrive.paused", job, by=by, why=reason)
+    event_data = store_reason(job, job.paused_because) if by else {"why": reason}
+    record_event("redrive.paused", job, by=by, **event_data)
 
 
 def halt_all(reason: str, *, by: Person | None) -> int:

@@ -155,8 +155,11 @@ class Selector:
         validator.raise_if_invalid()
         return self
 
-    def select(self, source: DeadLetterSource) -> DeadLetterQuerySet:
-        """Select the messages of this source, in any state. Raises Invalid."""
+    def select(self, source: DeadLetterSource, *, with_doubtful: bool = False) -> DeadLetterQuerySet:
+        """Select the messages of this source, in any state. Raises Invalid.
+
+        Those in which a mask may hide what the search excludes are only for reading, with `with_doubtful`.
+        """
         if self.group and source.is_regrouping:
             raise Invalid(
                 [Problem("group", "may still change, because messages are being regrouped", "Try again soon.")]
@@ -166,6 +169,8 @@ class Selector:
             fix = "Let the search finish, or search for something that fewer messages contain."
             raise Invalid([Problem("body", f"was not searched in {search.remaining:,} messages", fix)])
         letters = self.select_so_far(source, search)
+        if search and search.doubtful_matches and not with_doubtful:
+            letters = letters.exclude(pk__in=content_search.select_keys(search.doubtful_matches))
         if self.limit is None:
             return letters
         oldest = letters.of_state(DeadLetter.State.OPEN).order_by("died_at", "pk")[: self.limit]
@@ -253,7 +258,7 @@ class Selector:
         if self.letters:
             letters = letters.filter(pk__in=self.letters)
         if search:
-            letters = letters.filter(pk__in=content_search.select_matches(search))
+            letters = letters.filter(pk__in=content_search.select_keys(search.matches))
         if self.newest:
             letters = letters.filter(pk__lte=self.newest)
         if self.shown_at:

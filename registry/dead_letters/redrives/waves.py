@@ -9,6 +9,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.brokers.receipts import Evidence
+from registry.dead_letters import reasons
 from registry.dead_letters.redrives import jobs, results, skipped_envelopes
 from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
@@ -205,11 +206,12 @@ def is_wait_skippable(job: RedriveJob) -> bool:
 def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
     """Continue without waiting for the messages sent so far. They don't count as taken any sooner."""
     permissions.require_redrive_controller(by)
-    reason = jobs.clean_comment(job, "why", reason, required=True)
+    reason = reasons.clean("why", reason, required=True)
     locked_job = jobs.lock_job(job)
     if not is_wait_skippable(locked_job):
         raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")
-    jobs.record_event("redrive.wait_skipped", locked_job, by=by, why=reason, wait=locked_job.trouble)
+    event_data = jobs.store_reason(locked_job, reason)
+    jobs.record_event("redrive.wait_skipped", locked_job, by=by, wait=locked_job.trouble, **event_data)
     locked_job.wait_skipped_at = timezone.now()
     locked_job.save(update_fields=("wait_skipped_at",))
     _set_wait(locked_job, Wait(""))

@@ -34,6 +34,7 @@ RESTRICTED_RIGHTS: dict[str, tuple[str, ...]] = {
     "registry_deadletter": ("SELECT", "INSERT", "UPDATE"),
     "registry_ledger": ("SELECT",),
     "registry_lettermove": ("SELECT", "INSERT"),
+    "registry_letterreason": ("SELECT", "INSERT", "UPDATE (state, compared_up_to, masked_spans)"),
     "registry_letterwords": ("SELECT", "INSERT", "UPDATE"),
     "registry_payload": ("SELECT", "INSERT", "DELETE"),
     "registry_payloadedit": ("SELECT", "INSERT", "UPDATE (schema_problem)", "DELETE"),

@@ -40,6 +40,8 @@ class LetterSearch(models.Model):
     unreadable = models.PositiveBigIntegerField(default=0)
     """Messages without a match whose body is deleted, can't be decoded, or is hidden as a whole."""
     matches = ArrayField(models.BigIntegerField(), default=list)
+    doubtful_matches = ArrayField(models.BigIntegerField(), default=list, db_default=[])
+    """The matches in which a mask may hide what the search excludes. Actions leave them out."""
     excluded = models.JSONField(default=dict, db_default={})
     """The first messages that each exclusion kept out, by the exclusion's position."""
     seen_fields = models.JSONField(default=list, db_default=[])

@@ -88,8 +88,8 @@ def build_message(event: Event, integration: Integration | None) -> Message:
     if event.kind in DISRUPTIONS and "summary" in event.details:
         lines.append(event.details["summary"])
     note = event.details.get("change_note") or event.details.get("reason") or event.details.get("note")
-    # Notes on dead letters can quote messages, which not everyone in a channel may read.
-    if note and not event.kind.startswith("letter."):
+    # The `note` of this kind is a number.
+    if note and event.kind != "letter.noted":
         lines.append(Truncator(note).chars(MAX_NOTE_LENGTH))
     action, path = _choose_link(event, integration)
     return Message(title, tuple(lines), action, settings.PUBLIC_URL.rstrip("/") + path)

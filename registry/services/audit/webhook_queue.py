@@ -91,6 +91,8 @@ KINDS: dict[str, str] = {
     )
 }
 """The events a webhook can subscribe to, with their descriptions."""
+OFFERED_KINDS = {kind: label for kind, label in KINDS.items() if kind != "letter.parked"}
+"""Nothing sends that kind any more, but files and stored webhooks may still name it."""
 
 
 def queue_deliveries(event: Event, integration: Integration | None) -> None:

@@ -1,4 +1,4 @@
-"""Notices about redrives. None quotes a message, or the search that selected it."""
+"""Notices about redrives. None quotes a message, the search that selected it, or a reason."""
 
 from collections.abc import Iterable
 
@@ -33,7 +33,6 @@ def ask_for_approval(job: RedriveJob, candidates: Iterable[Person]) -> None:
         f"From: {source.place}",
         f"To: {join_words(job.topics)}",
         f"Environment: {source.broker.environment.name}",
-        f"Reason for sending: {job.reason}",
         f"Why it needs approval: {job.second_because}",
     )
     text = briefings.join_paragraphs(
@@ -47,24 +46,19 @@ def ask_for_approval(job: RedriveJob, candidates: Iterable[Person]) -> None:
     notify(approvers, NEEDS_APPROVAL, title, text, build_path("redrive", job.pk))
 
 
-def notify_approved(job: RedriveJob, note: str, *, by: Person) -> None:
-    _notify_decision(job, "approved", "Sending starts now, and you will be told the result.", note, by=by)
+def notify_approved(job: RedriveJob, *, by: Person) -> None:
+    _notify_decision(job, "approved", "Sending starts now, and you will be told the result.", by=by)
 
 
-def notify_cancelled(job: RedriveJob, reason: str, *, by: Person) -> None:
-    _notify_decision(
-        job, "cancelled", "Messages that were not sent are still in the list of dead letters.", reason, by=by
-    )
+def notify_cancelled(job: RedriveJob, *, by: Person) -> None:
+    _notify_decision(job, "cancelled", "Messages that were not sent are still in the list of dead letters.", by=by)
 
 
-def _notify_decision(job: RedriveJob, decision: str, effect: str, note: str, *, by: Person) -> None:
+def _notify_decision(job: RedriveJob, decision: str, effect: str, *, by: Person) -> None:
     if by == job.requested_by or not scoping.is_visible(job, job.requested_by):
         return
     source = job.source
-    text = briefings.join_paragraphs(
-        f"{by.name} {decision} your redrive from {source.place} in {source.broker.environment.name}. {effect}",
-        note and f"{by.name} wrote: {note}",
-    )
+    text = f"{by.name} {decision} your redrive from {source.place} in {source.broker.environment.name}. {effect}"
     title = f"{decision.capitalize()}: redrive {job.pk} of {source.owner.name}"
     notify([job.requested_by], f"redrive.{decision}", title, text, build_path("redrive", job.pk))
 

@@ -99,14 +99,14 @@ def _hide_in_deliveries(comment: Comment, integration: Integration) -> None:
             delivery.save(update_fields=("body",))
 
 
-def hide_earlier_texts(log: Iterable[Event], reader: Person | None) -> Iterator[Event]:
+def hide_earlier_texts(log: Iterable[Event], reader: Person) -> Iterator[Event]:
     """Yield the events, without the text of comments that were changed since. Their rows stay as they are."""
     remaining = iter(log)
     while batch := list(islice(remaining, BATCH_SIZE)):
         comment_ids = {event: event.details.get("comment") for event in batch if event.kind in KINDS_WITH_TEXT}
         versions = CommentVersion.objects.filter(comment__in=list(comment_ids.values()))
         changed_ids = set(versions.values_list("comment", flat=True))
-        if changed_ids and reader and not permissions.may_read_originals(reader):
+        if changed_ids and not permissions.may_read_originals(reader):
             for event, comment_id in comment_ids.items():
                 if comment_id in changed_ids:
                     event.data = to_canonical_bytes(_hide(event.details)).decode()

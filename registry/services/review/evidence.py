@@ -14,7 +14,8 @@ from registry.formats.evidence import SCRIPT, omissions
 from registry.formats.exporters import EVIDENCE
 from registry.formats.zip_files import write_zip
 from registry.models import ChainCheckpoint, Description, Event, Person, Release, Review
-from registry.services.audit import events, integrity
+from registry.services import log_reading
+from registry.services.audit import events, integrity, letter_reasons
 from registry.services.authoring import exports
 from registry.services.review import comment_versions
 from registry.support import signing, streaming
@@ -82,6 +83,8 @@ def _describe_withheld_parts(review: Review, files: dict[str, bytes]) -> dict[st
             notes.append(f"{withheld.short_marker} was withheld by {withheld.by_name}: {withheld.reason}")
     if comment_versions.HIDDEN.encode() in files["trail.jsonl"]:
         notes.append("The earlier texts of comments that their writers edited or deleted are left out.")
+    if letter_reasons.HIDDEN.encode() in files["trail.jsonl"]:
+        notes.append("Reasons about dead letters are left out, because they may quote masked values.")
     if not notes and not withholding.get_hidden_texts():
         return {}
     with withholding.read_originals(are_shown=False):
@@ -113,7 +116,7 @@ def _iter_files(review: Review, reader: Person | None) -> Iterator[tuple[str, by
         release_entries.append(_describe_release(release, file))
     yield "releases.json", _dump_json(release_entries)
     trail = Event.objects.filter(chain=review.integration.slug).order_by("sequence")
-    visible_trail = comment_versions.hide_earlier_texts(streaming.iterate(trail), reader)
+    visible_trail = log_reading.prepare(streaming.iterate(trail), reader) if reader else streaming.iterate(trail)
     yield "trail.jsonl", b"".join(map(events.serialize, visible_trail))
     for checkpoint in ChainCheckpoint.objects.filter(chain=review.integration.slug).newest():
         if integrity.is_signed(checkpoint):

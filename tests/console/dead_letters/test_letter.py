@@ -253,7 +253,7 @@ def test_download_requires_a_reason_and_is_logged(letter: DeadLetter, oncall: Pe
     assert "no-store" in response["Cache-Control"]
     event = Event.objects.get(kind="letter.downloaded")
     details = {"letter": letter.pk, "reason": "For the provider", "sha256": compute_digest(body), "size": len(body)}
-    assert (event.actor, event.details) == (oncall, details)
+    assert (event.actor, letters.read_details(event)) == (oncall, details)
     assert SECRET not in event.data
 
 

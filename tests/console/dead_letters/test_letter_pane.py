@@ -15,6 +15,7 @@ from registry.models import Event, Membership
 from tests.console.browsing import sign_in, text
 from tests.console.dead_letters.queues import queue as queue
 from tests.console.dead_letters.queues import select
+from tests.letters import read_details
 
 HTMX = {"HX-Request": "true"}
 SECRET = "pat@example.com"
@@ -69,7 +70,7 @@ def test_a_value_is_revealed_in_its_place_after_a_reason(queue, letter, tab, val
     assert value not in refused.content.decode() and not Event.objects.filter(kind="letter.revealed").exists()
     answer = queue.browser.post(url, typed | {"why": "A customer asks"}, headers=HTMX)
     assert [mark.get_text() for mark in select(answer, ".revealed")] == [value]
-    assert Event.objects.get(kind="letter.revealed").details["reason"] == "A customer asks"
+    assert read_details(Event.objects.get(kind="letter.revealed"))["reason"] == "A customer asks"
 
 
 def test_an_action_in_the_pane_leads_back_to_the_list(queue, letter):

@@ -79,3 +79,44 @@ def test_the_visible_part_of_an_error_decides(queue):
         read_ageless(queue.open(search=f"error:Val*{city}")).replace(city, "") for city in ("Malmo", "Paris")
     )
     assert right == wrong and "1 more might match" in right
+
+
+@pytest.mark.parametrize(
+    ("masked", "entry", "search"),
+    [
+        (["email"], {"body": '{"email": "pat@example.com"}'}, "-pat@example.com"),
+        (["email"], {"body": '{"email": "pat@example.com"}'}, 'NOT "pat@example.com"'),
+        (["email"], {"body": '{"email": "pat@example.com"}'}, "NOT (pat OR sam)"),
+        (["email"], {"body": '{"email": "db:5432"}'}, "-db:5432"),
+        (["x-user"], {"body": "{}", "x-user": "pat"}, "-pat"),
+        (["error"], {"body": "{}", "error": "Refused, status=503"}, "status!=503"),
+        (
+            ["email"],
+            {"body": '{"email": "example.com"}', "error": "Refused, to=pat@example.com"},
+            "to!=pat@example.com",
+        ),
+        ([], {"body": '{"card": "4111111111111111"}'}, '-"4111111111111111"'),
+        ([], {"body": '{"password": "hunter2x"}'}, "-hunter2x"),
+    ],
+)
+def test_no_action_takes_a_message_in_which_a_mask_hides_the_excluded_word(queue, masked, entry, search):
+    queue.configure(masked=masked)
+    queue.allow()
+    meant = queue.fail(entry)
+    queue.fail({"body": '{"order": 1}'})
+    assert len(queue.send(queue.open_dialog(search=search))) == 1
+    other = queue.fail({"body": '{"order": 2}'})
+    queue.discard(search=search)
+    states = dict(queue.source.letters.values_list("pk", "state"))
+    assert (states[meant.pk], states[other.pk]) == ("open", "discarded")
+
+
+def test_a_doubtful_match_is_listed_and_exported_and_a_field_excludes_for_certain(queue):
+    queue.configure(masked=["email"])
+    letter = fail(queue, {"email": "pat@example.com", "tenant": "baltic"})
+    page = queue.open(search="-nordic")
+    assert "An action on all matches leaves it out" in text(page) and "Check the spelling" not in text(page)
+    export = queue.browser.get(reverse("letters-export", args=[queue.key, "json"]), {"search": "-nordic"})
+    assert letter.wire_id in export.getvalue().decode()
+    queue.discard(search="tenant!=nordic")
+    assert queue.source.letters.get().state == "discarded"

@@ -45,12 +45,12 @@ def test_parked_and_archived_letters_can_be_reopened(source: DeadLetterSource, o
     assert list(kinds) == ["letter.archived", "letter.reopened"]
     event = Event.objects.get(kind="letter.archived")
     assert event.subject == f"integration/orders-to-payments/production/source/{source.pk}"
-    assert event.details == {
+    assert factories.read_details(event) == {
         "count": 2,
         "letters": keys[1:],
         "source": source.place,
         "topic": "orders.events",
-        "why": "Broken for good",
+        "reason": "Broken for good",
     }
 
 

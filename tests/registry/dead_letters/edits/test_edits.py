@@ -12,7 +12,7 @@ from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters as factories
-from tests.letters import count_imbalance
+from tests.letters import count_imbalance, read_details
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
@@ -55,7 +55,7 @@ def test_edit_is_stored_without_changing_the_original(letter: DeadLetter, ops_on
     assert json.loads(before.body)["data"] == {"email": "ann@example.com", "total": 1}
     assert dict(edited.headers) == {**dict(before.headers), "tenant": "green"}
     event = Event.objects.get(kind="letter.edited")
-    assert (event.details["headers"], event.details["reason"]) == (["tenant"], "Wrong tenant")
+    assert (event.details["headers"], read_details(event)["reason"]) == (["tenant"], "Wrong tenant")
     assert "example.com" not in event.data
 
 
@@ -139,7 +139,7 @@ def test_reveal_requires_permission_and_a_reason(letter: DeadLetter, ops_on_call
         contents.reveal(letter, "body", reason="All of it", by=ops_on_call)
     assert contents.reveal(letter, "body/data/email", reason="The customer asks", by=ops_on_call) == "ann@example.com"
     [event] = Event.objects.filter(kind="letter.revealed")
-    assert event.details == {"letter": letter.pk, "path": "body/data/email", "reason": "The customer asks"}
+    assert read_details(event) == {"letter": letter.pk, "path": "body/data/email", "reason": "The customer asks"}
     assert event.actor == ops_on_call
 
 

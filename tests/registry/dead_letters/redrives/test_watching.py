@@ -20,6 +20,7 @@ from registry.models import (
 )
 from registry.support.errors import Conflict, NotAllowed
 from tests import letters
+from tests.letters import read_details
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import let_time_pass, run_cycles
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
@@ -96,7 +97,7 @@ def test_user_can_stop_waiting_for_one_wave(
     run_cycles(job, 5)
     assert len(stream.read_ids()) == 11
     assert results.decide_results(at=get_future_time()) == 0
-    assert Event.objects.get(kind="redrive.wait_skipped").details["why"] == "It is in their log"
+    assert read_details(Event.objects.get(kind="redrive.wait_skipped"))["reason"] == "It is in their log"
 
 
 class TestDesignWithoutGroups:

@@ -21,12 +21,34 @@ _ISSUED = re.compile(
     """,
     re.VERBOSE,
 )
+_POSSIBLE = re.compile(r"(?<!\d)\d{4,}+(?:[ .+-]\d{3,}+)*+", re.ASCII)
+_GROUP = re.compile(r"\d+", re.ASCII)
+MIN_DIGITS, MAX_DIGITS = 12, 19
 
 
 def find_spans(text: str) -> Iterator[tuple[int, int]]:
     for match in _NUMBER.finditer(text):
         if _is_card(match[0]) or (match["tail"] and _is_card(match[0].removesuffix(match["tail"]))):
             yield match.span()
+
+
+def find_possible_spans(text: str) -> Iterator[tuple[int, int]]:
+    """Yield each number that may be a card's, whatever its brand and however a person grouped its digits."""
+    for match in _POSSIBLE.finditer(text):
+        groups = list(_GROUP.finditer(text, *match.span()))
+        for index, first in enumerate(groups):
+            digits = ""
+            for last in groups[index : index + MAX_DIGITS]:
+                digits += last[0]
+                if is_possible(digits):
+                    yield first.start(), last.end()
+
+
+def is_possible(digits: str) -> bool:
+    """Only the cards of airlines begin with 1. That keeps most times in milliseconds readable."""
+    if not MIN_DIGITS <= len(digits) <= MAX_DIGITS or digits[0] == "0" or (digits[0] == "1" and len(digits) != 15):
+        return False
+    return _has_check_digit(digits)
 
 
 def _is_card(number: str) -> bool:
