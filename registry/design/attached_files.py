@@ -1,5 +1,6 @@
 """The limits of attachments, and which of them are pictures. No I/O."""
 
+import codecs
 import hashlib
 import io
 import posixpath
@@ -43,6 +44,13 @@ def detect_media_type(content: bytes) -> str:
             return PICTURE_TYPES[picture.format or ""]
     except OSError, ValueError, SyntaxError, Image.DecompressionBombError, Image.DecompressionBombWarning:
         return DOWNLOAD
+
+
+def is_text(content: bytes) -> bool:
+    """A PDF file may begin like a text, but its pages are compressed."""
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return True
+    return b"\0" not in content[:8_000] and not content.startswith(b"%PDF-")
 
 
 def to_attachment_name(reference: str) -> str:

@@ -1,4 +1,7 @@
-"""Finds the numbers of payment cards in a text. A number needs an issuer's prefix, its length and its check digit."""
+"""Finds the numbers of payment cards in a text.
+
+A number needs its check digit, and either the prefix and length of a large brand, or a label that calls it a card.
+"""
 
 import re
 from collections.abc import Iterator
@@ -21,8 +24,14 @@ _ISSUED = re.compile(
     """,
     re.VERBOSE,
 )
-_POSSIBLE = re.compile(r"(?<!\d)\d{4,}+(?:[ .+-]\d{3,}+)*+", re.ASCII)
+_POSSIBLE = re.compile(r"(?<!\d)(?=[\d .+-]{12})\d{4,}+(?:[ .+-]\d{3,}+)*+", re.ASCII)
 _GROUP = re.compile(r"\d+", re.ASCII)
+_LABEL = re.compile(
+    r"(?:(?i:(?<!dis)cards?|karten?)|(?<![A-Za-z])(?i:pan|cc|primary.?account)|(?<=[a-z])(?:Pan|PAN|Cc|CC))"
+    r"(?i:[\W_]{0,12}(?:number|nummer|num|no|nr)s?)?\W{0,30}\Z"
+)
+MAX_LABEL_LENGTH = 70
+MAX_GROUPS = 6
 MIN_DIGITS, MAX_DIGITS = 12, 19
 
 
@@ -30,21 +39,33 @@ def find_spans(text: str) -> Iterator[tuple[int, int]]:
     for match in _NUMBER.finditer(text):
         if _is_card(match[0]) or (match["tail"] and _is_card(match[0].removesuffix(match["tail"]))):
             yield match.span()
+    for match in _POSSIBLE.finditer(text):
+        if is_label(text[max(0, match.start() - MAX_LABEL_LENGTH) : match.start()]):
+            yield from _find_in_groups(text, match)
+
+
+def is_label(text: str) -> bool:
+    """Whether a text ends in a name for a card's number, such as cardNumber or card.number."""
+    return _LABEL.search(text) is not None
 
 
 def find_possible_spans(text: str) -> Iterator[tuple[int, int]]:
     """Yield each number that may be a card's, whatever its brand and however a person grouped its digits."""
     for match in _POSSIBLE.finditer(text):
-        groups = list(_GROUP.finditer(text, *match.span()))
-        for index, first in enumerate(groups):
-            digits = ""
-            for last in groups[index : index + MAX_DIGITS]:
-                digits += last[0]
-                if is_possible(digits):
-                    yield first.start(), last.end()
+        yield from _find_in_groups(text, match)
 
 
-def is_possible(digits: str) -> bool:
+def _find_in_groups(text: str, match: re.Match[str]) -> Iterator[tuple[int, int]]:
+    groups = list(_GROUP.finditer(text, *match.span()))
+    for index, first in enumerate(groups):
+        digits = ""
+        for last in groups[index : index + MAX_GROUPS]:
+            digits += last[0]
+            if _is_possible(digits):
+                yield first.start(), last.end()
+
+
+def _is_possible(digits: str) -> bool:
     """Only the cards of airlines begin with 1. That keeps most times in milliseconds readable."""
     if not MIN_DIGITS <= len(digits) <= MAX_DIGITS or digits[0] == "0" or (digits[0] == "1" and len(digits) != 15):
         return False

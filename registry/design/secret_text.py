@@ -6,13 +6,17 @@ from typing import Any
 
 from pydantic import BaseModel
 
+from .quantities.plurals import join_words
+
 MASK = "[secret removed]"
+MAX_PLACES = 5
 # It stops where another match can begin, or a repeated "eyJ" would take quadratic time.
 _JWT = r"(?a:eyJ[\w-]{10}(?:(?!eyJ[\w-]{10})[\w-])*\.[\w-]{5,})"
 _ISSUER_PREFIXES = (
     "github_pat_", "glpat-", "glrt-", "gldt-", "xapp-", "whsec_", "rk_live_", "sk-proj-", "sk-ant-", "sk-svcacct-",
     "AIza", "GOCSPX-", "ya29.", "pypi-AgE", "SG.", "hvs.", "shpat_", "dop_v1_", "dckr_pat_", "ATATT3", "sq0csp-",
-    "xkeysib-", "PMAK-", "glsa_",
+    "xkeysib-", "PMAK-", "glsa_", "gloas-", "glrtr-", "glcbt-", "glptt-", "glft-", "glimt-", "glagent-", "glwt-",
+    "glsoat-", "glffct-",
 )  # fmt: skip
 _ISSUED_KEY = (
     # It begins a word, or follows an escape such as \n or %20. com.acme.hvs.client is a name.
@@ -22,9 +26,20 @@ _ISSUED_KEY = (
     # Mixed case, or digits among letters, tell a key from a placeholder such as whsec_your_secret_goes_here.
     r"(?=[\w+/=-]{0,99}?(?:[a-z\d][A-Z]|\d[a-z]{1,9}\d))[\w+/=-]{20,}(?:\.[\w-]{20,})?))"
 )
+_WEBHOOK = (
+    # Whoever has such an address can post to it. Words, numbers and UUIDs in a path only name something.
+    r"(?a:hooks\.(?:slack|zapier)\.com/(?:\w{1,40}/){3,4}(?=\w{0,60}[a-z])(?=\w{0,60}[A-Z\d])\w{6,}|"
+    r"hooks?(?:\.[\w.-]{1,100})?/(?:[\w@-]{1,100}/){0,6}?(?![\da-f]{8}-[\da-f]{4}-)(?=[\w-]{0,40}?[A-Za-z\d]{20})"
+    r"(?=[\w-]{0,99}?\d[A-Za-z]{1,9}\d)[\w-]++(?!\.\w)(?:/[\w-]+)*+)"
+)
+_SIGNATURE = (
+    # A signed address gives access to a file, or starts a workflow.
+    r"[?&;](?i:sig|hmac|(?:x-[a-z]{1,9}-)?signature|x-amz-security-token)="
+    r"(?=[\w%+/=~.-]{0,99}?(?:\d|[a-z][A-Z]))[\w%+/=~.-]{16,}"
+)
 SECRET = re.compile(
-    f"{_JWT}|{_ISSUED_KEY}|"
-    r"AKIA[0-9A-Z]{16}|gh[pousr]_[A-Za-z0-9]{20,}|xox[abprs]-[A-Za-z0-9-]{10,}|"
+    f"{_JWT}|{_ISSUED_KEY}|{_WEBHOOK}|{_SIGNATURE}|"
+    r"AKIA[0-9A-Z]{16}|gh[pousr]_[A-Za-z0-9]{20,}|(?:xoxe\.)?xox[abeprs]-[A-Za-z0-9-]{10,}|"
     r"sk_live_[A-Za-z0-9]{10,}|-----BEGIN [A-Z ]*PRIVATE KEY|://[^/\s:@]+:[^/\s:@{<]+@|"
     # An address without a user, as for Redis, or with a colon in its password. Quotes end an address in JSON.
     r"://[^/\s:@\"']*:[^/\s@{<\"',]+@|"
@@ -42,7 +57,7 @@ ADDRESS_SECRET = re.compile(
 """In a field that holds only an address, even a password of plain letters is no prose."""
 KEY_BEGINNING = re.compile(
     r"(?<![A-Za-z0-9])(?!gh[ousr]_[a-z_]+\b)"  # ghs_label is a name.
-    r"(?:(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-|[sr]k_live_|whsec_|sk-(?:proj|ant)-|AIza"
+    r"(?:(?:gh[pousr]_|github_pat_|glpat-|xox[abeprs]-|[sr]k_live_|whsec_|sk-(?:proj|ant)-|AIza"
     r"|reg_(?=[a-z]{0,7}\d)[0-9a-z]{8}_)[\w+/=-]+|AKIA[0-9A-Z]+|eyJ[\w.-]{3,})",
     re.ASCII,
 )
@@ -60,12 +75,13 @@ _MARKS = (
     "AKIA",
     "ASIA",
     "xox",
+    "hook",
     "-----",
     *(prefix for prefix in _ISSUER_PREFIXES if "_" not in prefix),
 )
 """Each match of `_WHOLE_SECRET` has one. Looking for them is a hundred times as fast, and rules out most texts."""
 _MARK = re.compile("|".join(map(re.escape, _MARKS)))
-_SURROUNDINGS = re.compile(r"(://|[?&;]\w[\w-]*=)?.*?(@[\w.-]*(?:/|:\d)?)?", re.DOTALL)
+_SURROUNDINGS = re.compile(r"(://|hooks?(?:\.[\w.-]+)?/|[?&;]\w[\w-]*=)?.*?(@[\w.-]*(?:/|:\d)?)?", re.DOTALL)
 _IBAN = re.compile(r"\b[A-Z]{2}\d\d(?:[A-Z0-9]{11,30}|(?: [A-Z0-9]{4}){2,7}(?: [A-Z0-9]{1,3})?)\b", re.ASCII)
 _MIN_IBAN_LENGTH = 15
 
@@ -91,10 +107,19 @@ def find_spans(text: str) -> Iterator[tuple[int, int]]:
         yield secret.start() + len(before), secret.end() - kept_length
 
 
-def list_secret_lines(text: str) -> list[int]:
-    """Return the numbers of the lines that have a secret."""
+def list_secret_lines(content: bytes) -> list[int]:
+    """Return the numbers of a file's lines that have a secret."""
+    # Secrets are ASCII. Without its zero bytes, so is their UTF-16.
+    text = content.replace(b"\0", b"").decode("latin-1")
     lines = enumerate(text.split("\n"), 1)
     return [number for number, line in lines if _MARK.search(line) and SECRET.search(line)]
+
+
+def join_places(places: list[str]) -> str:
+    """Return the first places that have a secret, in words."""
+    if len(places) > MAX_PLACES:
+        places = [*places[:MAX_PLACES], f"{len(places) - MAX_PLACES:,} more"]
+    return join_words(places) if places else ""
 
 
 def mask_unfinished(text: str, replacement: str = MASK) -> str:

@@ -1,19 +1,23 @@
-"""Masks credentials in the columns of messages that a version before 0.12.0 collected.
+"""Applies today's rules to the columns of messages that an earlier release collected.
 
 Lists, causes and exports show these columns. A payload needs nothing, because it is masked whenever it is read.
 """
 
 import time
+from contextlib import suppress
 
 from django.db import transaction
-from django.db.models import Exists, OuterRef
+from django.db.models import Exists, OuterRef, QuerySet
 
+from registry.dead_letters import causes, retention
 from registry.dead_letters.collection import parsing, refreshing
 from registry.dead_letters.content import credentials, payloads
 from registry.dead_letters.content.masking import Mask, hash_key
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload
+from registry.models.dead_letters.sources import READING_VERSION
 from registry.services.validation import truncate
+from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
 
 LETTER_TEXTS = (*parsing.FAILURE_COLUMNS, "event_type", "origin_conflict", "schema_problem")
@@ -23,11 +27,30 @@ LETTER_IDS = ("wire_id", "ordering_key")
 def mask_all() -> None:
     """Work for a few seconds. Sources come in random order, so that a large one doesn't hold up the others."""
     deadline = time.monotonic() + refreshing.MAX_RUN_S
+    if source_id := _select_outdated().values_list("pk", flat=True).first():
+        _mark_outdated(source_id)
     has_unchecked = Exists(DeadLetter.objects.filter(source=OuterRef("pk"), may_show_credentials=True))
     for source_id in DeadLetterSource.objects.filter(has_unchecked).order_by("?").values_list("pk", flat=True):
         while _mask_batch(source_id):
             if time.monotonic() > deadline:
                 return
+
+
+def _select_outdated() -> QuerySet[DeadLetterSource]:
+    return DeadLetterSource.objects.filter(reading_version__lt=READING_VERSION)
+
+
+@transaction.atomic
+def _mark_outdated(source_id: int) -> None:
+    """A migration can't mark the messages, because the earlier release's worker would read them by its own rules."""
+    source = _select_outdated().select_for_update(no_key=True).filter(pk=source_id).first()
+    if source is None:
+        return
+    source.letters.filter(may_show_credentials=False).update(may_show_credentials=True)
+    if source.letters.filter(payload__isnull=False).exclude(state__in=retention.ENDED).update(is_stale=True):
+        with suppress(Conflict):  # A redrive is about to select a cause's messages.
+            causes.start_regrouping(source)
+    DeadLetterSource.objects.filter(pk=source_id).update(reading_version=READING_VERSION)
 
 
 @transaction.atomic

@@ -97,7 +97,7 @@ def read_id(source: DeadLetterSource, payload: PlainPayload) -> str:
 def mask_with_failure(source: DeadLetterSource, payload: PlainPayload) -> MaskedPayload:
     mask = Mask(source.masked).bind(payload)
     failure = expiries.drop_guesses(source, read_cause(source, payload, mask))
-    return replace(masking.mask_payload(payload, mask), failure=failure)
+    return replace(masking.apply_bound_mask(payload, mask), failure=failure)
 
 
 def add_fields(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> Headers:

@@ -12,13 +12,13 @@ _NOT_AFTER_HARMLESS = "".join(f"(?<!{kind}token)(?<!{kind}[_-]token)" for kind i
 # A name counts by its end, as in dbPassword. "pass" and "tokens" mostly don't: boarding_pass, total_tokens.
 _NAME = (
     r"(?:pass(?:word|wd|phrase|code)(?:[_-]?(?:confirm(?:ation)?|repeat|hash|\d))?"
-    r"|pwd|secret|credentials?|authorization|cookie|cv[vc]2?|security[_-]?code"
+    r"|pwd|secret|credentials?|authorization|x-auth\b|cookie|cv[vc]2?|security[_-]?code"
     r"|(?:api|secret|access|private|subscription)[_-]?key|(?:db|user|smtp)[_-]?pass\b"
     rf"|(?<![a-z_-])(?:pass|tokens)\b|token{_NOT_AFTER_HARMLESS})"
 )
 _NAME_AT_END = re.compile(rf"{_NAME}\Z")
 _NAME_IN_TEXT = re.compile(_NAME, re.IGNORECASE | re.ASCII)
-_HINTS = ("pass", "pwd", "sec", "credential", "authorization", "cookie", "cv", "key", "token", "bearer", "basic")
+_HINTS = ("pass", "pwd", "sec", "credential", "auth", "cookie", "cv", "key", "token", "bearer", "basic")
 """Most texts have none of these, and are ruled out in a fraction of the time."""
 WRAPPERS = frozenset({"value", "string", "stringvalue", "#text", "old", "new"})
 """A field with such a name holds the value of the field around it, as in Avro's {"password": {"string": "…"}}."""

@@ -20,7 +20,7 @@ MAX_CACHED_LENGTH = 200
 MAX_LAYERS = 4
 MAX_GROWTH = 50
 """Base64 may hold gzip. It is only opened if that makes it at most so many times as long."""
-_MAY_MATCH = re.compile(r"[=:<%&\\]|[\w+/.-]{13}|\d[\d -]{12}|(?i:bearer|basic)|-----")
+_MAY_MATCH = re.compile(r"[=:<%&\\]|[\w+/.-]{13}|\d[\d -]{11}|(?i:bearer|basic)|-----")
 """Each credential in a text has one of these. Most fields have none."""
 _READABLE = re.compile(rb"[\t\r\n -~]{7,}(?:[\x80-\xff]{1,4}[\t\r\n -~]+)*")
 """A stretch of ASCII, which may go on after a letter such as é."""
@@ -106,6 +106,22 @@ def list_values(root: Any, root_steps: Steps = ()) -> Iterator[str]:
             nodes.append((inner, steps, depth + 1))
         elif type(node) in (str, int):
             yield from _list_text_values(str(node))
+            yield from _list_named_cards(str(node), steps)
+
+
+def list_labelled_values(raw: bytes) -> Iterator[str]:
+    """Yield only the credentials that follow their name, which takes a fraction of the time."""
+    for text in _list_texts(raw):
+        for find_spans in (credential_labels.find_spans, card_numbers.find_spans):
+            yield from (text[start:end] for start, end in find_spans(text))
+
+
+def _list_named_cards(text: str, steps: Steps) -> Iterator[str]:
+    if not card_numbers.MIN_DIGITS <= len(text) <= MAX_CACHED_LENGTH or not text.lstrip()[:4].isdecimal():
+        return
+    names = [step for step in steps if isinstance(step, str) and step.lower() not in credential_labels.WRAPPERS]
+    if card_numbers.is_label(".".join(names[-2:])[-card_numbers.MAX_LABEL_LENGTH :]):
+        yield from (text[start:end] for start, end in card_numbers.find_possible_spans(text))
 
 
 def _decode_plain(raw: bytes) -> str | None:

@@ -13,7 +13,7 @@ from typing import Any, Self
 
 from registry.brokers import Headers, Value, to_text
 from registry.brokers.base import AMQP_TYPES
-from registry.dead_letters.content import credentials, hidden_values, loose_fields, spellings
+from registry.dead_letters.content import credentials, hidden_values, html_texts, loose_fields, spellings
 from registry.dead_letters.content.credentials import Credentials
 from registry.dead_letters.content.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.content.hidden_values import HiddenValues
@@ -77,6 +77,8 @@ class MaskedPayload:
     """The key as JSON, if it was written with a schema."""
     is_xml: bool = False
     """Whether the body is XML, which is displayed as JSON because values are hidden in it."""
+    is_too_large: bool = False
+    """Whether the body is above the size up to which its fields are read."""
     failure: Failure = NO_FAILURE
 
     @property
@@ -123,7 +125,7 @@ class Mask:
     def _bind_credentials(self, payloads: Sequence[PlainPayload], fields: Any) -> Self:
         values = set(self.credentials.values)
         for payload in payloads:
-            values.update(_list_credentials(payload, fields))
+            values.update(_list_credentials(payload, fields, has_masks=bool(self.paths)))
         if values == self.credentials.values:
             return self
         mask = copy(self)
@@ -335,18 +337,21 @@ class Mask:
             return True
         text = to_text(value)
         if is_document(text):
-            return True
+            return not html_texts.is_plain(text, self.field_names) or self.copies.occur_in(html_texts.strip_tags(text))
         decoded = spellings.decode_base64_text(text)
         return bool(decoded) and any(self._list_values(decoded, steps))
 
 
-def _list_credentials(payload: PlainPayload, fields: Any) -> Iterator[str]:
+def _list_credentials(payload: PlainPayload, fields: Any, *, has_masks: bool) -> Iterator[str]:
     if not fields:
         with suppress(InvalidRecord):
             fields = parse_fields(payload.body)
     yield from credentials.list_values(fields)
+    if has_masks and len(payload.body) > MAX_PARSED_SIZE:
+        # The body is hidden as a whole. If an error quotes a key of a known form, it is recognized there.
+        yield from credentials.list_labelled_values(payload.body)
     # XML is displayed as its text, which has more than its fields.
-    if fields is None or xml_fields.starts_like_xml(payload.body):
+    elif fields is None or xml_fields.starts_like_xml(payload.body):
         yield from credentials.list_values(payload.body)
     for name, value in payload.headers:
         if name != AMQP_TYPES:
@@ -389,7 +394,11 @@ def is_document(content: str) -> bool:
 
 def mask_payload(payload: PlainPayload, masked: Iterable[str] | Mask) -> MaskedPayload:
     """Return body and headers without hidden values. For an edit, pass a mask that is bound to the original."""
-    mask = (masked if isinstance(masked, Mask) else Mask(masked)).bind(payload)
+    return apply_bound_mask(payload, (masked if isinstance(masked, Mask) else Mask(masked)).bind(payload))
+
+
+def apply_bound_mask(payload: PlainPayload, mask: Mask) -> MaskedPayload:
+    """Like `mask_payload`, with a mask that is bound to this payload already."""
     body, form, hidden = mask_body(payload.body, mask)
     headers = tuple(_mask_header(name, value, mask) for name, value in payload.headers)
     hidden += tuple(HEADER + header.name for header in headers if header.is_hidden)
@@ -403,6 +412,7 @@ def mask_payload(payload: PlainPayload, masked: Iterable[str] | Mask) -> MaskedP
         readable=readable[:MAX_SHOWN_LENGTH],
         mask=mask,
         is_xml=form == "json" and xml_fields.starts_like_xml(payload.body),
+        is_too_large=len(payload.body) > MAX_PARSED_SIZE,
     )
     if not isinstance(payload, DecodedPayload):
         return content

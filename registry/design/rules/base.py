@@ -54,6 +54,8 @@ class Catalog:
     """The size of each uploaded file by its hash, or None if that is unknown."""
     description_secrets: tuple[tuple[str, str], ...] = ()
     """The name of each new or changed API description that has secrets, and where they are."""
+    attachment_secrets: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """Where each new or changed attachment has secrets, by its hash."""
     measured_loads: Mapping[tuple[str, str, str], int] = field(default_factory=dict, hash=False)
     """The usual calls per minute in production, by contract, consumer and provider."""
     requires_completeness: bool = True

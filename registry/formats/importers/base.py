@@ -7,7 +7,6 @@ from typing import Any, Literal, NamedTuple
 
 from registry.design import secret_text
 from registry.design.compatibility import Interface
-from registry.design.quantities.plurals import join_words
 
 from .reading.folders import MainFile
 from .reference.entries import Entry
@@ -22,8 +21,6 @@ Path = tuple[str | int, ...]
 """A location in the data of a source, such as ("paths", "/pets", "get")."""
 OTHER_FILE = "$file"
 """Begins a location in another file, followed by the path and the stem of that file."""
-
-MAX_SECRET_PLACES = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,13 +125,9 @@ class Description:
         """Return the first places that have a key or a password, in words."""
         places = []
         for path, content in self.files.items():
-            # Secrets are ASCII. Without its zero bytes, so is their UTF-16.
-            text = content.replace(b"\0", b"").decode("latin-1")
             file_name = secret_text.mask(path) or self.name
-            places += [f"line {number} of {file_name}" for number in secret_text.list_secret_lines(text)]
-        if len(places) > MAX_SECRET_PLACES:
-            places[MAX_SECRET_PLACES:] = [f"{len(places) - MAX_SECRET_PLACES:,} more"]
-        return join_words(places) if places else ""
+            places += [f"line {number} of {file_name}" for number in secret_text.list_secret_lines(content)]
+        return secret_text.join_places(places)
 
 
 @dataclass(frozen=True, slots=True)

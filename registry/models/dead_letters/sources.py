@@ -22,6 +22,8 @@ FAILURE_CONVENTIONS = (
 )
 ENVELOPE_CONVENTIONS = ("original_message_field", "original_key_field", "original_headers_field")
 CONVENTIONS = (*FAILURE_CONVENTIONS, "id_header", *ENVELOPE_CONVENTIONS)
+READING_VERSION = 1
+"""Raise it after a change to decoding, masks or causes. The worker then reads the stored messages again."""
 
 
 class DeadLetterSourceQuerySet(models.QuerySet["DeadLetterSource"]):
@@ -110,6 +112,8 @@ class DeadLetterSource(models.Model):
     """Whether stale messages also get their cause anew."""
     settings_version = models.PositiveIntegerField(default=0, db_default=0)
     """Rises with each change for which the stored messages are read again: see `collection.rereading`."""
+    reading_version = models.PositiveSmallIntegerField(default=READING_VERSION, db_default=0)
+    """The rules by which its stored messages were read: see `collection.earlier_messages`."""
     reread_below = models.BigIntegerField(null=True)
     """The worker has yet to reach the messages with a lower ID than this. Null when all have been read again."""
     expiring_queues = ArrayField(models.CharField(max_length=300), default=list, db_default=[])

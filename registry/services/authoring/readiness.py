@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from registry.design.diff.matching import trace_back
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
-from registry.design.rules.texts.privacy import DESCRIPTION_RULE
+from registry.design.rules.texts.privacy import ATTACHMENT_RULE, DESCRIPTION_RULE
 from registry.models import Integration, Review, Revision
 from registry.services.authoring import revisions, verdicts
 
@@ -40,8 +40,8 @@ def load_last_justifications(integration: Integration, record: DesignRecord, fin
     last_texts = last_review.justifications
     warnings = [finding for finding in findings if finding.severity == Severity.WARNING]
     if last_review.state == Review.State.APPROVED:
-        # The description has changed since, so this may be another key.
-        warnings = [warning for warning in warnings if warning.code != DESCRIPTION_RULE]
+        # The file has changed since, so this may be another key.
+        warnings = [warning for warning in warnings if warning.code not in (ATTACHMENT_RULE, DESCRIPTION_RULE)]
     justifications = {warning.key: last_texts[warning.key] for warning in warnings if warning.key in last_texts}
     unjustified = [warning for warning in warnings if warning.key not in justifications]
     # A key names the warning's place, so a rename leaves both a warning and a justification over.

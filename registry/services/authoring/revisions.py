@@ -24,7 +24,7 @@ from registry.models import Contribution, DraftAside, DraftEdit, Event, Integrat
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.authoring import across, draft_history, indexing, unknown_fields
+from registry.services.authoring import across, attachment_secrets, draft_history, indexing, unknown_fields
 from registry.services.authoring.uploads import Source
 from registry.services.catalog import entries
 from registry.services.validation import Validator
@@ -209,6 +209,8 @@ def check_record_unredacted(
     with scoping.lift_limits():
         catalog = catalog or entries.load_catalog(record, revision.integration_id)
         catalog = _select_secrets(catalog, revision, planned_secrets or {})
+        if record.attachments and not revision.approved_at:
+            catalog = _add_attachment_secrets(catalog, revision, record)
         findings = check(record, catalog, reuses=reuses)
         if any(finding.code == privacy.SECRET_RULE for finding in findings):
             findings = privacy.mark_leaked_secrets(findings, record, _iter_kept_records(revision))
@@ -231,6 +233,12 @@ def _select_secrets(catalog: Catalog, revision: Revision, planned_secrets: Mappi
     stored_secrets = {} if revision.approved_at else dict(catalog.description_secrets)
     secrets = [(name, places) for name, places in {**stored_secrets, **planned_secrets}.items() if places]
     return dataclasses.replace(catalog, description_secrets=tuple(secrets))
+
+
+def _add_attachment_secrets(catalog: Catalog, revision: Revision, record: DesignRecord) -> Catalog:
+    signed = _find_last_signed(revision)
+    secrets = attachment_secrets.locate(record, signed.record if signed else None, catalog.attachment_sizes or ())
+    return dataclasses.replace(catalog, attachment_secrets=secrets)
 
 
 def _iter_kept_records(revision: Revision) -> Iterator[tuple[str, DesignRecord]]:

@@ -12,7 +12,7 @@ from registry.design.record.findings import InvalidRecord
 from registry.design.rules import check
 from registry.formats.importers.reading import archives
 from registry.models import Integration, Review
-from registry.services.authoring import readiness, revisions
+from registry.services.authoring import attachments, readiness, revisions
 from tests import sample_data
 from tests.change_sets.steps import submit_alone
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
@@ -32,7 +32,9 @@ SHAPES = [
     ("pypi-AgE", URL_SAFE, 100), ("hf_", string.ascii_letters, 34), ("SG.", URL_SAFE, 22), ("shpat_", HEX, 32),
     ("dop_v1_", HEX, 64), ("hvs.", URL_SAFE, 90), ("dckr_pat_", URL_SAFE, 27), ("ATATT3", URL_SAFE, 180),
     ("sq0csp-", URL_SAFE, 43), ("xkeysib-", HEX, 64), ("PMAK-", HEX, 24), ("glsa_", BASE62, 32),
-    ("reg_4k7d02xq_", URL_SAFE, 43),
+    ("reg_4k7d02xq_", URL_SAFE, 43), ("glptt-", HEX, 40), ("gloas-", HEX, 64), ("glcbt-64_", URL_SAFE, 20),
+    ("xoxe-1-", BASE62, 100), ("xoxe.xoxp-1-", BASE62, 100), ("https://files.example.com/a?sv=1&sig=", BASE62, 43),
+    ("https://hooks.slack.com/services/T0A/B0A/", BASE62, 24), ("https://chat.example.com/hooks/", HEX, 26),
 ]  # fmt: skip
 SENTENCES = ("{}", "Use {}.", "Authorization: Bearer {}", '{{"key":"{}"}}', "KEY={}", r'"line\n{}"', "`{}`")
 ORDINARY = (
@@ -42,6 +44,8 @@ ORDINARY = (
     "The service sk-proj-management-adapter-for-2027 and the task-ant-colonyOptimizationService",
     "npm_package_config_registryAddress and hf_transferSettingsForLargeFiles",
     "ASIAPACIFICOPERATIONS, MSG.paymentConfirmedByProvider and com.acme.hvs.paymentGatewayClientFactory",
+    "POST https://hooks.slack.com/services/T00000000/B00000000/XXXXXXXXXXXXXXXXXXXXXXXX?sig=<signature>",
+    "GET /webhooks/7f3c9a1e-5b2d-4c8f-9e6a-1d2b3c4d5e6f, /webhooks/paymentStatusChangedEvents and /hooks/v2/orders",
     "Order 7f3c9a1e-5b2d-4c8f-9e6a-1d2b3c4d5e6f has the hash 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b.",
 )
 
@@ -187,3 +191,34 @@ def test_only_a_new_or_changed_description_is_asked_about(draft, ann, sign, clie
     assert plan(client, load_newest().document, describe_api("Use <token>.")) == []
     sync(client, describe_api("Use <token>."))
     assert list_warnings() == []
+
+
+def list_attachment_warnings(revision):
+    return [finding for finding in revisions.list_findings(revision) if finding.code == "secret-in-attachment"]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "cp1252"])
+def test_a_key_in_a_text_attachment_needs_a_justification(draft, ann, client_for, encoding):
+    key = make_keys()[9]
+    files = {"settings.txt": f"# Réglages\nKEY={key}\n".encode(encoding), "notes.txt": " ".join(ORDINARY).encode()}
+    attachments.attach(draft, files, by=ann)
+    draft = load_newest()
+    [warning] = list_attachment_warnings(draft)
+    assert warning.message == "settings.txt has what looks like a real key, token or password in line 2."
+    assert draft.indexed_findings.filter(code=warning.code).exists()
+    assert warning.message in text(sign_in(ann).get(f"/integrations/{SLUG}/submit/"))
+    url, headers = f"{HOME}/revisions/{draft.version}/submit", {"If-Match": draft.etag}
+    response = client_for(ann).post(url, {"change_note": "First"}, "application/json", headers=headers)
+    assert f"needs a justification: {warning.message}" in response.text
+
+
+@pytest.mark.long("authoring")
+def test_only_a_new_or_changed_attachment_is_asked_about(draft, ann, sign):
+    first_key, second_key, *_ = make_keys()
+    attachments.attach(draft, {"settings.txt": first_key.encode()}, by=ann)
+    sign(submit_alone(load_newest(), ann))
+    approved = load_newest()
+    draft = revisions.start_draft(approved.integration, by=ann)
+    assert list_attachment_warnings(approved) == list_attachment_warnings(draft) == []
+    attachments.attach(draft, {"settings.txt": second_key.encode()}, by=ann)
+    assert [finding.code for finding in readiness.assess(load_newest()).open_findings] == ["secret-in-attachment"]

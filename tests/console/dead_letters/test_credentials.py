@@ -7,10 +7,11 @@ from django.test import Client
 from django.urls import reverse
 
 from registry.brokers import BrokerMessage
-from registry.dead_letters import actions, edits
-from registry.dead_letters.collection import earlier_messages
+from registry.dead_letters import actions, edits, failure_headers
+from registry.dead_letters.collection import earlier_messages, refreshing
 from registry.dead_letters.content import content_search, contents, credentials, payloads
 from registry.dead_letters.content.masking import HIDDEN
+from registry.design import card_numbers
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.accounts import tokens
 from tests import letters
@@ -176,3 +177,28 @@ def test_a_partly_masked_text_is_revealed_after_its_line(
     page = sign_in(oncall).post(reverse("letter", args=[letter.pk]), form).text
     assert f"redis://{HIDDEN}@db" in page.partition(f">{revealed}</mark>")[0]
     assert page.count("hunter22") == 1
+
+
+def test_a_large_body_is_hidden_for_its_size_and_its_values_in_the_error(source, oncall, paul):
+    set_masks(source, ["email"], by=paul)
+    body = json.dumps({"pad": "x " * 600_000, "email": "pat@example.org", "password": PASSWORD}).encode()
+    [letter] = letters.collect(source, BrokerMessage("1-0", body, (("error", f"No pat@example.org, {PASSWORD}"),)))
+    page = text(sign_in(oncall).get(reverse("letter", args=[letter.pk])))
+    assert "It is larger than 1 MB" in page and f"No {HIDDEN}, {HIDDEN}" in page
+
+
+def test_the_worker_applies_the_rules_of_a_new_release_to_stored_messages(source):
+    errors = ("KeyError: 'price'", "KeyError: 'currency'", "Card 6759649826438453 is closed")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(card_numbers, "find_spans", lambda _: ())
+        patch.setattr(credentials, "_find_cached_matches", lambda _: ())
+        patch.setattr(failure_headers, "compute_group_key", lambda *_, **__: "one")
+        *_, deleted = letters.collect(source, *(BrokerMessage(error, b"{}", (("error", error),)) for error in errors))
+    payloads.delete([deleted.pk])
+    DeadLetterSource.objects.update(reading_version=0)
+    assert "6759649826438453" in source.letters.get(pk=deleted.pk).message
+    earlier_messages.mask_all()
+    refreshing.refresh_all()
+    assert source.letters.get(pk=deleted.pk).message == f"Card {HIDDEN} is closed"
+    assert len(set(source.letters.values_list("group", flat=True))) == 3
+    assert not source.letters.filter(may_show_credentials=True).exists()

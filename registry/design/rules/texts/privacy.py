@@ -26,6 +26,7 @@ _REFERENCE = re.compile(r"[-_](?:ids?|uuid)$", re.IGNORECASE)
 MARKS = ("x-pii", "x-masked", "x-encrypted", "x-tokenized", "x-classification")
 SECRET_RULE = "secret-in-record"  # noqa: S105 - the code of a rule
 DESCRIPTION_RULE = "secret-in-description"
+ATTACHMENT_RULE = "secret-in-attachment"
 PLACEHOLDER_FIX = "Write a placeholder such as <token>."
 DRAFT_FIX = f"{PLACEHOLDER_FIX} If it is real, change it too, because others can read drafts."
 SAFE_DOMAINS = re.compile(r"(?:^|[.@])(?:example(?:\.(?:com|org|net))?|test|invalid|localhost)$", re.IGNORECASE)
@@ -140,6 +141,24 @@ def check_secret_in_description(scope: Scope[DesignRecord]) -> RuleResults:
         path = f"contracts{pointers.format_key_step(name)}" if name in contract_names else "contracts"
         message = f"The API description {name} has what looks like a real key, token or password in {places}."
         yield path, message, "Remove it, and import the file again. If it is real, change it too."
+
+
+@rule(ATTACHMENT_RULE, Severity.WARNING, "A secret in an attachment", on=DesignRecord)
+def check_secret_in_attachment(scope: Scope[DesignRecord]) -> RuleResults:
+    """An attachment is signed as it is, and everyone who can read the integration can download it. Each new or changed
+    text file is checked.
+
+    Bad: a configuration file with a key that works. Good: <token>, or a provider's published sample.
+
+    Remove the key from the file, and attach it again. If it is only a sample, say so in the justification.
+    """
+    places_by_digest = scope.catalog.attachment_secrets if scope.catalog else {}
+    for attachment in scope.part.attachments:
+        if places := places_by_digest.get(attachment.sha256 or ""):
+            path = f"attachments{pointers.format_key_step(attachment.name)}" if attachment.name else "attachments"
+            name = attachment.name or "A file"
+            message = f"{name} has what looks like a real key, token or password in {places}."
+            yield path, message, "Remove it, and attach the file again. If it is real, change it too."
 
 
 @rule("possible-secret", Severity.HINT, "Possibly a bank account", on=DesignRecord)

@@ -28,13 +28,22 @@ from registry.services.validation import Validator
 NAMES = (
     *("password", "dbPassword", "client_secret", "apiKey", "x-api-key", "access_token", "token", "PWD"),
     *("password_confirmation", "password2", "passwordHash", "pass", "db_pass", "checkout_token", "resetToken"),
-    *("tokens", "credentials", "security_code"),
+    *("tokens", "credentials", "security_code", "X-Auth"),
 )
 ISSUERS = (
     *(("4", 16), ("4", 19), ("51", 16), ("55", 16), ("2221", 16), ("2720", 16), ("34", 15), ("37", 15)),
     *(("36", 14), ("3530", 16), ("6011", 16), ("65", 16), ("62", 19)),
 )
-HARMLESS_NAMES = ("cardNumber", "nextPageToken", "continuation_token", "total_tokens", "boarding_pass", "bypass")
+HARMLESS_NAMES = (
+    "cardId",
+    "discard",
+    "japan",
+    "nextPageToken",
+    "continuation_token",
+    "total_tokens",
+    "boarding_pass",
+    "bypass",
+)
 KEPT = "SO-4711"
 ENCODERS: dict[str, Any] = {
     "plain": str,
@@ -249,3 +258,67 @@ def test_a_repetitive_text_takes_no_quadratic_time(part):
     started = time.process_time()
     masking.mask_payload(DecodedPayload(part.encode() * (100_000 // len(part))), ())
     assert time.process_time() - started < 5
+
+
+@pytest.mark.parametrize("kind", DOCUMENTS)
+def test_a_card_of_any_brand_is_hidden_if_its_field_says_so(kind):
+    chance = random.Random(kind)
+    for name in ("cardNumber", "card_no", "creditCard", "PAN", "maskedPan", "cc-number", "Kartennummer"):
+        for prefix, length in (("6759", 16), ("5018", 12), ("2200", 16), ("636368", 16), ("9792", 16), ("1", 15)):
+            number, wrong_number = (build_number(chance, prefix, length, is_valid=valid) for valid in (True, False))
+            body = DOCUMENTS[kind]({"ref": KEPT, name: number})
+            shown = show(DecodedPayload(body.encode(), (("error", f"Refused {number} today"),)))
+            assert number not in shown and KEPT in shown, body
+            assert wrong_number in show(DecodedPayload(body.replace(number, wrong_number).encode(), ())), body
+
+
+@pytest.mark.parametrize("fields", [{"card": {"number": 6759649826438453}}, {"cards": ["6759 6498 2643 8453"]}])
+def test_a_card_is_hidden_as_a_number_and_in_groups(fields):
+    assert "8453" not in show(DecodedPayload(json.dumps(fields).encode(), ()))
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        "https://shop.blob.core.windows.net/in/a.pdf?sp=r&sv=2024-11-04&sig={}%3D",
+        "https://shop.s3.amazonaws.com/a.pdf?X-Amz-Expires=60&X-Amz-Signature={}",
+        "https://storage.googleapis.com/shop/a.pdf?X-Goog-Signature={}",
+        "https://d1.cloudfront.net/a.pdf?Expires=1&Signature={}~_",
+        "https://hooks.slack.com/services/T024BE7LD/B024BE7LH/{}",
+        "https://hooks.zapier.com/hooks/catch/123456/{}/",
+        "https://discord.com/api/webhooks/1029384756102938475/{}-a_b",
+        f"https://shop.webhook.office.com/webhookb2/{uuid.UUID(int=1)}@{uuid.UUID(int=2)}/IncomingWebhook/{{}}/1",
+        "https://chat.shop.example/hooks/{}",
+    ],
+)
+@pytest.mark.parametrize("kind", ["json", "form", "xml"])
+def test_an_address_that_gives_access_keeps_only_its_host(address, kind):
+    secret = "q7Xw2LmN9pRs4TuV8yZa3BcD"
+    shown = show(DecodedPayload(DOCUMENTS[kind]({"link": address.format(secret)}).encode(), ()))
+    assert secret not in shown and address.split("/")[2] in shown
+
+
+@pytest.mark.large_input
+@pytest.mark.parametrize("part", ["hooks/", "hook.", "hook/a-", "&sig=", "card 1111 ", "1111 ", "<p "])
+def test_repeated_beginnings_take_linear_time(part):
+    body = json.dumps({"note": f"<p>{part * (100_000 // len(part))}</p>"}).encode()
+    assert masking.mask_payload(DecodedPayload(body, ()), ["email"]).form == "json"
+
+
+@pytest.mark.parametrize(
+    ("note", "is_shown"),
+    [
+        ("<p>Please ring twice</p>", True),
+        ('<!DOCTYPE html><html><body><a href="/help">Your email is on its way</a><br/></body></html>', True),
+        ("<p>Write to pat@example.org</p>", False),
+        ("<p>Write to <b>pat</b>@example.org</p>", False),
+        ("<p><email>sam@example.org</email></p>", False),
+        ('<a href="/stop?email=sam@example.org">Stop</a>', False),
+        ("<pre>{&quot;email&quot;: &quot;sam@example.org&quot;}</pre>", False),
+        ("<order><id>1</id></order>", False),
+    ],
+)
+def test_html_is_only_hidden_if_it_has_something_masked(note, is_shown):
+    body = json.dumps({"customer": {"email": "pat@example.org"}, "note": note}).encode()
+    shown = json.loads(masking.mask_payload(DecodedPayload(body, ()), ["customer.email"]).body)
+    assert shown["note"] == (note if is_shown else HIDDEN)

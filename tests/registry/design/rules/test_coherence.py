@@ -24,8 +24,8 @@ def test_rule_reports_message_path_and_fix(changes: dict[str, Any], expected: li
 
 
 def test_every_rule_has_its_case() -> None:
-    # tests/api/authoring/test_keys.py has the rule that needs an imported file.
-    of_one_record = set(RULES) - {rule.code for rule in CROSS_RULES} - {"secret-in-description"}
+    # tests/api/authoring/test_keys.py has the rules that need a file.
+    of_one_record = set(RULES) - {rule.code for rule in CROSS_RULES} - {"secret-in-description", "secret-in-attachment"}
     assert {expected[0][0] for _, expected in CASES} | {needed.code for needed in REQUIREMENTS} == of_one_record
 
 
