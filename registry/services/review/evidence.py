@@ -14,10 +14,9 @@ from registry.formats.evidence import SCRIPT, omissions
 from registry.formats.exporters import EVIDENCE
 from registry.formats.zip_files import write_zip
 from registry.models import ChainCheckpoint, Description, Event, Person, Release, Review
-from registry.services import log_reading
 from registry.services.audit import events, integrity, letter_reasons
 from registry.services.authoring import exports
-from registry.services.review import comment_versions
+from registry.services.review import comment_versions, log_reading
 from registry.support import signing, streaming
 
 README = """\

@@ -35,10 +35,10 @@ from registry.models import (
     RedriveJob,
     Webhook,
 )
-from registry.services import log_reading
 from registry.services.audit import events, integrity, letter_reasons, webhook_queue
 from registry.services.audit.letter_reasons import DOTS
 from registry.services.notifications import redrive_notices
+from registry.services.review import log_reading
 from tests import letters, sample_data
 from tests.access import company
 from tests.console.browsing import sign_in, text
