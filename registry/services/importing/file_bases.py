@@ -100,7 +100,7 @@ def _list_versions_from_file(integration: Integration, base: str, saves: list[Ev
 
 def _list_file_saves(events: QuerySet[Event]) -> list[Event]:
     """Return the events in which a record's file was saved, the newest first."""
-    saves = events.filter(kind__in=("integration.created", IMPORTED), data__contains=FORMAT).order_by("-sequence")
+    saves = events.filter(kind__in=("integration.created", IMPORTED)).order_by("-sequence")
     return [event for event in saves if event.details.get("imported", {}).get("format") == FORMAT]
 
 
