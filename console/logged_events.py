@@ -98,7 +98,8 @@ def describe(events: Iterable[Event]) -> list[Entry]:
 
 
 def _list_fields(event: Event) -> Iterator[_Field]:
-    details = event.details | dict(event.reasons)
+    details = event.details
+    details.update(event.reasons)
     if isinstance(details.get("changes"), list):
         yield from _list_record_fields(details["changes"])
     sides = {side: details[side] for side in ("before", "after") if details.get(side) not in (None, {})}

@@ -129,7 +129,8 @@ def _compare_next(reasons: QuerySet[LetterReason], *, is_waited_for: bool) -> bo
         return False
     max_count, max_bytes = (FEW, FEW_BYTES) if is_waited_for else (BATCH, MAX_BATCH_BYTES)
     remaining = list(_select_remaining(reason).values_list("pk", "size")[: max_count + 1])
-    keys, total_size = [], 0
+    keys: list[int] = []
+    total_size = 0
     for key, size in remaining[:max_count]:
         total_size += size
         # The worker takes a message of any size, but a person doesn't wait for a large one.

@@ -6,6 +6,8 @@ import importlib
 import io
 import json
 import re
+import subprocess
+import sys
 import zipfile
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
@@ -37,7 +39,7 @@ from registry.models import (
 )
 from registry.services.audit import events, integrity, letter_reasons, webhook_queue
 from registry.services.audit.letter_reasons import DOTS
-from registry.services.notifications import redrive_notices
+from registry.services.notifications import notices, redrive_notices
 from registry.services.review import log_reading
 from tests import letters, sample_data
 from tests.access import company
@@ -206,7 +208,7 @@ def read_messages_sent():
 @contextmanager
 def earlier_release():
     """Log and send the texts themselves, and then migrate."""
-    build_event, notify = events._build_event, redrive_notices.notify
+    build_event, notify = events._build_event, notices.notify
     names = {"reason_sha256": "reason", "override_reason_sha256": "override_reason"}
 
     def build_earlier_event(kind, *, data, **more):
@@ -226,7 +228,7 @@ def earlier_release():
         patch.setattr(redrive_notices, "notify", notify_earlier)
         yield
     for item in RedriveItem.objects.filter(note__startswith="Decided"):
-        item.note = f"Olga: {item.letter.moves.filter(was=State.UNCERTAIN, by__isnull=False).first().why}"
+        item.note = f"Olga: {item.letter.moves.filter(was=State.UNCERTAIN, by__isnull=False)[0].why}"
         item.save()
     assert NAME in read_messages_sent()
     migration = importlib.import_module("registry.migrations.0197_letter_reasons")
@@ -330,6 +332,19 @@ def test_an_earlier_reason_stays_hidden_if_its_message_is_gone(source, oncall, a
     reasons.compare_all()
     assert read_log(auditor, "letter.discarded") == [letter_reasons.HIDDEN]
     assert read_log(oncall, "letter.discarded") == [f"Mrs {NAME} called about {DOTS}, so discard"]
+
+
+@pytest.mark.long("dead_letters")
+def test_evidence_verifies_without_an_earlier_reason(source, oncall, mallory, webhooks, tmp_path):
+    with earlier_release():
+        actions.archive(source, list_keys(source), reason=quote("archive"), by=oncall)
+    bundle = sign_in(mallory).get(f"/integrations/{source.integration.slug}/evidence/").getvalue()
+    with zipfile.ZipFile(io.BytesIO(bundle)) as archive:
+        archive.extractall(tmp_path)
+    [script] = tmp_path.glob("*/check.py")
+    assert letter_reasons.HIDDEN in script.with_name("trail.jsonl").read_text()
+    check = subprocess.run([sys.executable, script], cwd=script.parent, capture_output=True, text=True, check=False)
+    assert check.returncode == 0, check.stdout
 
 
 @pytest.mark.parametrize(
