@@ -83,6 +83,7 @@ def fill_template():
     contract = imported["contracts"][0]
     contract["base_urls"] = [{"environment": "production", "url": "https://payments.example.com"}]
     contract["policy"]["retry"]["base_delay_ms"] = 1
+    contract["policy"]["rate_limit"]["shared_by_instances"] = False
     parties = [party | {"team": f"{party['system']}-team"} for party in imported["parties"]]
     return {"overview": imported["overview"] | {"type": "synchronous"}, "parties": parties, "contracts": [contract]}
 
