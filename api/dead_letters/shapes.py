@@ -174,7 +174,9 @@ class WholeLetter(Letter):
     """The body and headers."""
 
 
-IncludedGroup = Literal["invalid", "tombstones", "suspected_envelopes", "envelopes", "already_done", "do_not_retry"]
+IncludedGroup = Literal[
+    "invalid", "tombstones", "suspected_envelopes", "envelopes", "keyed", "already_done", "do_not_retry"
+]
 
 
 class NewRedrive(Shape):

@@ -2,7 +2,9 @@
 
 import hashlib
 import ssl
-from collections.abc import Callable, Generator, Sequence, Set
+import time
+from abc import abstractmethod
+from collections.abc import Callable, Generator, Iterator, Sequence, Set
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from datetime import datetime
@@ -11,6 +13,7 @@ from typing import Any, NoReturn, Protocol
 
 from registry.support import tls
 
+from .hazards import Hazard
 from .receipts import TAKEN, Evidence, Receipt, RouteTrace, SentMessage
 
 Value = str | bytes | int | float | bool | datetime | None | list["Value"] | dict[str, "Value"]
@@ -46,6 +49,8 @@ MAX_BYTES = 32_000_000
 """The maximum total size of the bodies in one look or batch. The rest is left for the next one, whatever limit was
 requested.
 """
+MAX_LOOKUP_S = 5
+"""How long one check looks for sent messages in a log."""
 
 
 class Mode(StrEnum):
@@ -268,6 +273,8 @@ class SendOutcome:
     reason: str = ""
     position: str = ""
     """Where a log stored the message: see `BrokerMessage.full_position`. For RabbitMQ, see `rabbitmq_receipts`."""
+    broker_run: str = ""
+    """Shows later whether the broker was restarted or replaced since. Only then can it have lost its latest writes."""
 
 
 class MessageBatch(Protocol):
@@ -327,9 +334,20 @@ class Broker(Protocol):
         """Return how long messages are kept, or -1 if they don't expire. None if the broker doesn't say."""
         return None
 
-    def is_compacted(self) -> bool:
-        """Whether a message replaces the earlier ones of its key."""
-        return False
+    @abstractmethod
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        """Tell whether sending can remove a message that a consumer still waits for. If so, `send` waits for room.
+
+        The retention of messages that were consumed doesn't count. Raises no BrokerError.
+        """
+
+    @abstractmethod
+    def assess_replacement(self) -> Hazard:
+        """Tell whether a message becomes the value of its key, in place of a newer one. Raises no BrokerError."""
+
+    def has_newer_value(self, message: OutgoingMessage) -> bool:
+        """Whether the message's key has another value by now."""
+        raise UnsupportedOperation("This broker has no values of keys.")
 
     def list_failure_origins(self) -> list[str]:
         """List the queues whose failed messages the broker moves to this place, if their messages don't name them."""
@@ -395,7 +413,7 @@ class Broker(Protocol):
         """Send one message, and wait until the broker accepts or refuses it.
 
         Content that can't be carried is reported as UNSENDABLE instead of raised, since it would fail each time. A
-        BrokerError is only raised if nothing has been sent yet.
+        BrokerError is only raised if nothing has been sent yet, such as BrokerBusy if the destination is full.
         """
 
     def close(self) -> None: ...
@@ -414,9 +432,13 @@ class LogBroker:
         """
         raise NotImplementedError
 
-    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
-        """Return the positions of the messages that the log has lost. A group passes them without receiving them."""
-        raise NotImplementedError
+    @abstractmethod
+    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+        """Yield a receipt for each of these messages, whose positions a group has passed.
+
+        A group also passes a message that the log has lost. So a message was only taken if it is still there, or if
+        an acknowledgement has deleted it.
+        """
 
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
         unread = self.list_unread(group, {message.position for message in messages})
@@ -424,11 +446,26 @@ class LogBroker:
             note = f"The broker knows no consumer group {group} of {self.name}."
             return [Receipt(Evidence.WAITING, note)] * len(messages)
         waiting = Receipt(Evidence.WAITING, f"The consumer group {group} has not taken it, or is still working on it.")
-        receipts = dict.fromkeys(unread, waiting)
-        if passed := [message for message in messages if message.position and message.position not in unread]:
-            loss = Receipt(Evidence.GONE, f"It is no longer in {self.name}, so {group} may never have received it.")
-            receipts |= dict.fromkeys(self.list_dropped(passed), loss)
-        return [receipts.get(message.position, TAKEN) for message in messages]
+        receipts = {}
+        passed = []
+        for message in messages:
+            if message.position in unread:
+                receipts[message] = waiting
+            elif message.position:
+                passed.append(message)
+            else:
+                receipts[message] = TAKEN
+        deadline = time.monotonic() + MAX_LOOKUP_S
+        for message, receipt in self.confirm_passed(passed) if passed else ():
+            receipts[message] = receipt
+            if time.monotonic() > deadline:
+                break
+        postponed = Receipt(Evidence.TOO_EARLY, f"The registry hasn't looked for it in {self.name} yet.")
+        return [receipts.get(message, postponed) for message in messages]
+
+    def describe_loss(self, doubt: str = "") -> Receipt:
+        note = f"It is no longer in {self.name}, so its consumer may never have received it. {doubt}"
+        return Receipt(Evidence.GONE, note.strip())
 
     def take(
         self, limit: int, *, on_exclusive: Callable[[], None] | None = None
@@ -436,6 +473,7 @@ class LogBroker:
         raise UnsupportedOperation("A log is read by offset. Its messages can't be taken out.")
 
 
+RESTARTED = "The broker may have been restarted since it was sent."
 LOG_RECREATED = PeekResult((), "", is_recreated=True)
 
 

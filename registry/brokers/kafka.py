@@ -1,12 +1,16 @@
 """Kafka: reads partitions by offset, and never commits the offsets of a consumer group."""
 
+import hashlib
 import json
 import time
+from bisect import bisect_left
 from collections import deque
-from collections.abc import Generator, Sequence, Set
-from contextlib import suppress
+from collections.abc import Generator, Iterator, Sequence, Set
+from contextlib import closing
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import cached_property
+from itertools import chain
 from operator import methodcaller
 from typing import Any, NamedTuple
 
@@ -53,8 +57,9 @@ from .base import (
     needs_id_header,
     to_text,
 )
+from .hazards import NO_HAZARD, Answer, Hazard
 from .kafka_login import build_connection_config
-from .receipts import SentMessage
+from .receipts import TAKEN, Evidence, Receipt, SentMessage
 
 TIMEOUT_S = 10
 METADATA_WAITS_S = (1, 3, 6)
@@ -63,6 +68,10 @@ MAX_THROTTLE_S = 2
 """Kafka reads nothing from a throttled connection, so a message might time out after it was written."""
 MAX_GROUPS = 2_000
 SEARCH_BATCH = 5_000
+MAX_SEARCH_S = 10
+LOOKUP_BATCH = 500
+"""Sent records within so many offsets are looked up by one read."""
+UNREADABLE = "The registry's Kafka user may not read {}, so it can't see whether Kafka has kept a message."
 QUIET_S = 5
 """How many seconds a partition with unread messages may send nothing."""
 LATEST_MS = 253_402_300_799_999
@@ -106,6 +115,10 @@ REFUSALS = frozenset(
     }
 )
 """Errors after which the broker certainly doesn't have the message."""
+
+
+class ReadingForbidden(BrokerError):
+    """The registry's user lacks the right READ on the topic."""
 
 
 class PartitionCursor(NamedTuple):
@@ -173,17 +186,50 @@ class Kafka(LogBroker, Broker):
                 unread.add(position)
         return unread
 
-    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
+    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
         bounds = self._fetch_bounds()
-        offsets = {position: tuple(map(int, position.split("/"))) for position, _ in messages}
-        # A topic that was created again has other records at these offsets. One of each partition shows that.
-        starts = {partition: offset for partition, offset in offsets.values() if offset >= bounds[partition][0]}
-        ends = {partition: offset + 1 for partition, offset in starts.items()}
-        # The registry's user needn't have the right to read a destination.
-        with suppress(BrokerError):
-            if not all(get_header(record.headers, ATTEMPT) for record in self._read(starts, ends, len(ends), starts)):
-                return offsets.keys()
-        return {position for position, (partition, offset) in offsets.items() if offset < bounds[partition][0]}
+        stored: dict[tuple[int, int], list[SentMessage]] = {}
+        for message in messages:
+            partition, offset = map(int, message.position.split("/"))
+            low, high = bounds.get(partition, (0, 0))
+            if offset < low:
+                yield message, self.describe_loss()
+            elif offset >= high:
+                # It is lost, or behind another producer's open transaction.
+                yield message, Receipt(Evidence.WAITING, f"Kafka doesn't show it in {self.name}.")
+            else:
+                stored.setdefault((partition, offset), []).append(message)
+        try:
+            for position, attempt in self._read_attempts(sorted(stored)):
+                for message in stored.pop(position):
+                    yield message, TAKEN if attempt and attempt == message.attempt else self.describe_loss()
+        except ReadingForbidden:
+            for message in chain(*stored.values()):
+                yield message, Receipt(Evidence.UNTRACEABLE, UNREADABLE.format(self.name))
+
+    def _read_attempts(self, positions: list[tuple[int, int]]) -> Iterator[tuple[tuple[int, int], str]]:
+        """Yield the header ATTEMPT at each of these sorted partitions and offsets, or "" if there is no such record."""
+        unread = deque(positions)
+        while unread:
+            partition, first = unread[0]
+            _, last = positions[bisect_left(positions, (partition, first + LOOKUP_BATCH)) - 1]
+            ends = {partition: last + 1}
+            records = self._read({partition: first}, ends, LOOKUP_BATCH, {partition: first})
+            if ends and not records:
+                raise Unreachable(f"Kafka does not return the messages of {self.name}.")
+            attempts = {int(record.position): get_header(record.headers, ATTEMPT) for record in records}
+            reached = max(attempts) if ends else last
+            while unread and unread[0] <= (partition, reached):
+                position = unread.popleft()
+                yield position, attempts.get(position[1], "")
+
+    def explain_missing_receipts(self) -> str:
+        partition, (_, high) = next(iter(self._fetch_bounds().items()))
+        try:
+            self._read({partition: high}, {partition: high + 1}, 1, {partition: high})
+        except ReadingForbidden:
+            return f"You will have to check the result yourself. {UNREADABLE.format(self.name)}"
+        return ""
 
     def check_accepting(self) -> None:
         if (wait_s := self.throttled_until - time.monotonic()) > MAX_THROTTLE_S:
@@ -232,23 +278,67 @@ class Kafka(LogBroker, Broker):
         return len(self._list_partitions())
 
     def fetch_retention_ms(self) -> int:
-        config = self._fetch_config()
         # A topic that is only compacted ignores its retention.
-        return int(config["retention.ms"].value) if "delete" in config["cleanup.policy"].value else -1
+        return int(self._get_setting("retention.ms")) if "delete" in self._get_setting("cleanup.policy") else -1
 
-    def is_compacted(self) -> bool:
-        policy = self._fetch_config().get("cleanup.policy")
-        if policy is None:
-            raise BrokerError(f"Kafka does not tell the cleanup policy of {self.name}.")
-        return "compact" in policy.value
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        try:
+            is_limited = (
+                "delete" in self._get_setting("cleanup.policy") and self._get_setting("retention.bytes") != "-1"
+            )
+        except BrokerError as error:
+            return Hazard(Answer.UNKNOWN, str(error))
+        if is_limited:
+            return Hazard(
+                Answer.UNKNOWN, f"{self.name} has retention.bytes, and Kafka doesn't say how many bytes wait."
+            )
+        return NO_HAZARD
 
-    def _fetch_config(self) -> Any:
+    def assess_replacement(self) -> Hazard:
+        try:
+            is_compacted = "compact" in self._get_setting("cleanup.policy")
+        except BrokerError as error:
+            return Hazard(Answer.UNKNOWN, str(error))
+        return Hazard(Answer.YES, f"{self.name} is compacted.") if is_compacted else NO_HAZARD
+
+    def has_newer_value(self, message: OutgoingMessage) -> bool:
+        if message.key is None:
+            return False
+        if isinstance(self._latest_hashes, BrokerError):
+            raise self._latest_hashes
+        # Compaction removes a tombstone too.
+        return self._latest_hashes.get(message.key, _hash(b"")) != _hash(message.body)
+
+    @cached_property
+    def _latest_hashes(self) -> dict[bytes, bytes] | BrokerError:
+        """The hash of each key's latest body. The topic is read once for each connection, also if that fails."""
+        deadline = time.monotonic() + MAX_SEARCH_S
+        hashes = {}
+        try:
+            with closing(self.read_since(datetime.fromtimestamp(0, UTC))) as records:
+                for record in records:
+                    if time.monotonic() > deadline:
+                        return BrokerError(f"That takes more than {MAX_SEARCH_S} seconds.")
+                    hashes[record.key or b""] = _hash(record.body)
+        except BrokerError as error:
+            return error
+        return hashes
+
+    def _get_setting(self, name: str) -> str:
+        if isinstance(self._config, BrokerError):
+            raise self._config
+        if name not in self._config:
+            raise BrokerError(f"Kafka does not tell the {name} of {self.name}.")
+        return str(self._config[name].value)
+
+    @cached_property
+    def _config(self) -> dict[str, Any] | BrokerError:
         admin = self._open_admin()
         topic = ConfigResource(ResourceType.TOPIC, self.name)
         try:
-            return admin.describe_configs([topic], request_timeout=TIMEOUT_S)[topic].result()
+            return dict(admin.describe_configs([topic], request_timeout=TIMEOUT_S)[topic].result())
         except KafkaException as error:
-            raise BrokerError(f"Kafka does not describe the settings of {self.name}: {error.args[0].str()}") from None
+            return BrokerError(f"Kafka does not describe the settings of {self.name}: {error.args[0].str()}")
 
     def _open_admin(self) -> AdminClient:
         admin = AdminClient(
@@ -447,6 +537,8 @@ class Kafka(LogBroker, Broker):
                     if error := message.error():
                         if error.code() == KafkaError._PARTITION_EOF:
                             ends.pop(message.partition() or 0, None)
+                        elif error.code() == KafkaError.TOPIC_AUTHORIZATION_FAILED:
+                            raise ReadingForbidden(f"Kafka does not return {self.name}: {error.str()}")
                         elif error.code() != KafkaError.GROUP_AUTHORIZATION_FAILED:
                             raise BrokerError(f"Kafka does not return {self.name}: {error.str()}")
                         # The client requires a group name, but the group is never used: the registry stores the offsets
@@ -467,6 +559,10 @@ class Kafka(LogBroker, Broker):
         finally:
             self.consumer.unassign()
         return messages
+
+
+def _hash(body: bytes) -> bytes:
+    return hashlib.sha256(body).digest()
 
 
 def _parse_cursor(cursor: str) -> dict[int, PartitionCursor]:

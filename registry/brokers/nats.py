@@ -6,10 +6,11 @@ import json
 import re
 import threading
 from bisect import bisect_left
-from collections.abc import Coroutine, Generator, Sequence, Set
+from collections.abc import Coroutine, Generator, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import cached_property
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit, urlunsplit
 
@@ -23,7 +24,9 @@ from .base import (
     ELSEWHERE,
     LOG_RECREATED,
     MAX_BYTES,
+    RESTARTED,
     Broker,
+    BrokerBusy,
     BrokerError,
     BrokerMessage,
     Depth,
@@ -45,8 +48,10 @@ from .base import (
     get_header,
     to_text,
 )
+from .hazards import Answer, Hazard
 from .nats_description import NATS_ID
-from .receipts import SentMessage
+from .nats_limits import MAX_OVERHEAD, Limits
+from .receipts import TAKEN, Receipt, SentMessage
 
 REGISTRY_HEADER_PREFIX = "nats:"
 """The prefix of headers that the registry adds to a message it found. Clients can't send such names."""
@@ -70,6 +75,8 @@ class UnsendableError(BrokerError):
 
 ERROR_CLASSES: dict[int, type[BrokerError]] = {10054: UnsendableError, 10097: UnsendableError, 10158: Unreachable}
 """JetStream's error codes: the message or its headers are too large, and a duplicate is being stored at the moment."""
+FULL_CODES = (10002, 10077)
+"""The account or the stream didn't store the message. The description says whether that is because of a limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,18 +154,87 @@ class JetStream(LogBroker, Broker):
         self._wait(self._call_api("INFO", self._find_stream_name()))
 
     def list_readers(self) -> list[str]:
-        stream = self._find_stream_name()
-        names: list[str] = []
-        while page := self._wait(self.stream.consumers_info(stream, offset=len(names))):
-            names += [consumer.name for consumer in page]
-        return names
+        return [consumer["name"] for consumer in self._list_consumers(self._find_stream_name())]
 
-    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
+    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
         stream = self._wait(self._call_api("INFO", self._find_stream_name()))
         created_at = datetime.fromisoformat(stream["created"])
-        # The other kinds of streams delete a message when it is acknowledged.
-        first = stream["state"]["first_seq"] if stream["config"]["retention"] == "limits" else 0
-        return {position for position, sent_at in messages if sent_at < created_at or int(position) < first}
+        for message in messages:
+            if stored := self._wait(self._fetch_message(stream["config"]["name"], int(message.position))):
+                is_same = message.attempt and get_header(stored.headers, ATTEMPT) == message.attempt
+                yield message, TAKEN if is_same else self.describe_loss()
+            elif stream["config"]["retention"] == "limits" or message.sent_at < created_at:
+                yield message, self.describe_loss()
+            else:
+                # The other kinds of streams delete a message when it is acknowledged.
+                is_same_run = message.broker_run == self._name_run(stream)
+                yield message, TAKEN if is_same_run else self.describe_loss(RESTARTED)
+
+    def _name_run(self, stream: Mapping[str, Any]) -> str:
+        """A server gets a new ID when it starts. It only tells that to its own clients, which in a cluster vary."""
+        cluster, server = stream.get("cluster") or {}, self.client._server_info
+        leader = cluster.get("leader", server["server_name"])
+        if not cluster.get("name") and leader == server["server_name"]:
+            return str(server["server_id"])
+        return f"{leader[:100]} {cluster.get('leader_since', '')}"
+
+    @cached_property
+    def _destination(self) -> Any:
+        """The stream that stores what is sent, as it was at the first question."""
+        return self._wait(self._call_api("INFO", self._find_stream_name()))
+
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        try:
+            return Limits.parse(self._destination["config"]).assess_removal()
+        except BrokerError as error:
+            return Hazard(Answer.UNKNOWN, str(error))
+
+    def assess_replacement(self) -> Hazard:
+        try:
+            return Limits.parse(self._destination["config"]).assess_replacement()
+        except BrokerError as error:
+            return Hazard(Answer.UNKNOWN, str(error))
+
+    def has_newer_value(self, message: OutgoingMessage) -> bool:
+        stream, subject = self._destination["config"]["name"], message.routing_key or self.name
+        latest = self._wait(self._fetch_message(stream, 0, last_by_subj=subject))
+        return latest is not None and latest.body != message.body
+
+    def _require_room(self, subject: str, size: int) -> None:
+        """At a limit, the stream would confirm the message, and silently delete older ones."""
+        limits = Limits.parse(self._destination["config"])
+        consumers = None
+        for message in self._iter_displaced(limits, subject, size):
+            consumers = consumers or self._list_consumers(limits.name)
+            if reader := limits.name_waiting_consumer(consumers, _get_subject(message), int(message.position)):
+                raise BrokerBusy(f"{limits.name} is full, and would drop a message that {reader} still waits for.")
+
+    def _iter_displaced(self, limits: Limits, subject: str, size: int) -> Iterator[BrokerMessage]:
+        if limits.assess_removal().answer is Answer.NO:
+            return
+        subjects = {"subjects_filter": subject} if limits.per_subject else {}
+        state = self._wait(self._call_api("INFO", limits.name, **subjects))["state"]
+        if limits.per_subject and state.get("subjects", {}).get(subject, 0) >= limits.per_subject:
+            yield from filter(None, [self._wait(self._fetch_message(limits.name, 1, next_by_subj=subject))])
+        excess_count = state["messages"] + 1 - limits.messages if limits.messages else 0
+        excess_size = state["bytes"] + size + len(subject) + MAX_OVERHEAD - limits.size if limits.size else 0
+        sequence = max(1, state["first_seq"])
+        while excess_count > 0 or excess_size > 0:
+            oldest = self._wait(self._fetch_message(limits.name, sequence, next_by_subj=">"))
+            if oldest is None:
+                return
+            yield oldest
+            sequence = int(oldest.position) + 1
+            excess_count -= 1
+            excess_size -= _measure(oldest.headers, oldest.body)
+
+    def _list_consumers(self, stream: str) -> list[Any]:
+        consumers: list[Any] = []
+        while True:
+            reply = self._wait(self._call_api("LIST", stream, of="CONSUMER", offset=len(consumers)))
+            consumers += reply["consumers"] or ()
+            if not reply["consumers"] or len(consumers) >= reply["total"]:
+                return consumers
 
     def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
         stream = self._find_stream_name()
@@ -215,9 +291,17 @@ class JetStream(LogBroker, Broker):
         if {"*", ">"} & set(subject.split(".")):
             return SendOutcome(SendStatus.UNSENDABLE, f"Its subject is unknown, and {subject} has wildcards.")
         try:
+            run = self._name_run(self._destination)
+            # A new ID may make the headers longer.
+            self._require_room(subject, _measure(_replace_id(headers, message), message.body))
+        except NoSuchQueue as error:
+            return SendOutcome(SendStatus.REFUSED, str(error))
+        try:
             position, note = self._publish(subject, headers, message.body), ""
             if not position:
                 position, note = self._publish(subject, _replace_id(headers, message), message.body), NEW_ID_NOTE
+        except BrokerBusy:
+            raise
         except Unreachable as connection_error:
             return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
         except UnsendableError as error:
@@ -226,7 +310,7 @@ class JetStream(LogBroker, Broker):
             return SendOutcome(SendStatus.REFUSED, str(error))
         if not position:
             return SendOutcome(SendStatus.REFUSED, DUPLICATE_REASON)
-        return SendOutcome(SendStatus.CONFIRMED, note, position)
+        return SendOutcome(SendStatus.CONFIRMED, note, position, run)
 
     def _publish(self, subject: str, headers: Headers, body: bytes) -> str:
         """Return the sequence number, or "" if the stream took the message for a duplicate of another one."""
@@ -237,8 +321,7 @@ class JetStream(LogBroker, Broker):
         """Explain why the message is too large, or return "". NATS closes the connection on larger messages, and the
         client only checks the body.
         """
-        size = len(body) + FRAME + sum(len(f"{name}: {to_text(value)}\r\n".encode()) for name, value in headers)
-        max_size = self.client.max_payload
+        size, max_size = _measure(headers, body), self.client.max_payload
         return f"With its headers it has {size:,} bytes, but NATS accepts {max_size:,}." if size > max_size else ""
 
     def _is_already_stored(self, ack: Any, headers: Headers, body: bytes) -> bool:
@@ -267,6 +350,8 @@ class JetStream(LogBroker, Broker):
             raise NoSuchQueue(f"There is no stream of {self.name}.") from None
         except APIError as api_error:
             error_class = ERROR_CLASSES.get(api_error.err_code or 0, BrokerError)
+            if api_error.err_code in FULL_CODES and "exceeded" in (api_error.description or ""):
+                raise BrokerBusy(f"{self.name} is full: {api_error.description}.") from None
             raise error_class(f"NATS, {self.name}: {api_error.description or api_error}") from None
         except (Error, OSError, TimeoutError) as error:
             future.cancel()
@@ -278,13 +363,13 @@ class JetStream(LogBroker, Broker):
                 raise LoginRefused(f"NATS refuses the login: {reason}") from None
             raise Unreachable(f"NATS is not responding: {reason or type(error).__name__}") from None
 
-    async def _call_api(self, what: str, stream: str, **words: Any) -> Any:
+    async def _call_api(self, what: str, stream: str, *, of: str = "STREAM", **words: Any) -> Any:
         """Call the JetStream API directly.
 
         The client's own methods omit the age of the first message, and parse headers like those of an e-mail.
         """
         request_body = json.dumps(words).encode() if words else b""
-        subject = f"{self.api}.STREAM.{what}.{stream}".removesuffix(".")
+        subject = f"{self.api}.{of}.{what}.{stream}".removesuffix(".")
         response = await self.client.request(subject, request_body, timeout=TIMEOUT_S)
         reply = json.loads(response.data)
         if error := reply.get("error"):
@@ -334,7 +419,7 @@ class JetStream(LogBroker, Broker):
 
     async def _resolve_advisory(self, message: BrokerMessage) -> BrokerMessage:
         """Return the original message if this one is an advisory about it."""
-        advisory = advisories.parse(message.body, get_header(message.headers, f"{REGISTRY_HEADER_PREFIX}subject"))
+        advisory = advisories.parse(message.body, _get_subject(message))
         if advisory is None:
             return message
         try:
@@ -363,6 +448,15 @@ def _build_headers(message: OutgoingMessage) -> Headers:
     if not message.message_id:
         return headers
     return (*(header for header in headers if header[0] != NATS_ID), (NATS_ID, message.message_id))
+
+
+def _measure(headers: Headers, body: bytes) -> int:
+    sent_headers = [header for header in headers if not header[0].startswith(REGISTRY_HEADER_PREFIX)]
+    return len(body) + FRAME + sum(len(f"{name}: {to_text(value)}\r\n".encode()) for name, value in sent_headers)
+
+
+def _get_subject(message: BrokerMessage) -> str:
+    return get_header(message.headers, f"{REGISTRY_HEADER_PREFIX}subject")
 
 
 def _replace_id(headers: Headers, message: OutgoingMessage) -> Headers:

@@ -28,7 +28,7 @@ from amqp.exceptions import (
     RecoverableConnectionError,
 )
 
-from . import amqp_messages, delivery_limits, frames, rabbitmq_receipts
+from . import amqp_messages, delivery_limits, frames, rabbitmq_limits, rabbitmq_receipts
 from .base import (
     AMQP_UNREAD,
     LOG_RECREATED,
@@ -53,9 +53,10 @@ from .base import (
     UnsupportedOperation,
     get_header,
 )
+from .hazards import NO_HAZARD, Answer, Hazard, find_worst
 from .rabbitmq_description import CLASSIC, EXCHANGE, QUORUM, RABBITMQ, STREAM
-from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue, read_dropping_limit, read_setting
-from .rabbitmq_routes import Router
+from .rabbitmq_management import NO_STATISTICS, Management, is_wait_queue, read_setting
+from .rabbitmq_routes import Route, Router
 from .receipts import Receipt, RouteTrace, SentMessage
 
 OFFSET = "x-stream-offset"
@@ -382,29 +383,51 @@ class RabbitMQ(Broker):
         if reason := self._check_sendable(amqp_message):
             return SendOutcome(SendStatus.UNSENDABLE, reason)
         queues = self.router.list_queues(message, route)
-        for queue in queues:
-            self._require_room(queue)
+        receivers = set(queues)
+        with suppress(BrokerError):
+            receivers |= self._find_receivers(route)
+        for queue in sorted(receivers):
+            self._require_room(queue, len(message.body))
         position = rabbitmq_receipts.record_counts(self.management, queues)
+        run = rabbitmq_receipts.record_run(self.management, queues)
         outcome = self._publish(amqp_message, route.exchange, route.key)
         if outcome.sent == SendStatus.CONFIRMED:
-            return SendOutcome(SendStatus.CONFIRMED, route.change, position)
+            return SendOutcome(SendStatus.CONFIRMED, route.change, position, run)
         return outcome
 
-    def _require_room(self, queue: str) -> None:
-        """A full queue would confirm the message, and silently drop its oldest one."""
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        if _has_long_key(message):
+            return NO_HAZARD
+        try:
+            queues = self._find_receivers(self.router.choose(message))
+            hazards = [rabbitmq_limits.assess_removal(queue, self.management.fetch_queue(queue)) for queue in queues]
+        except BrokerError as error:
+            return Hazard(Answer.UNKNOWN, f"The limits of the queues can't be read. {error}")
+        return find_worst(hazards)
+
+    def assess_replacement(self) -> Hazard:
+        return NO_HAZARD
+
+    def _find_receivers(self, route: Route) -> set[str]:
+        """An exchange also delivers to the queues of other consumers."""
+        if self.place.kind != EXCHANGE:
+            return {self.place.name}
+        return self.management.find_queues(route.exchange, route.keys)
+
+    def _require_room(self, queue: str, size: int) -> None:
+        """A full queue may confirm the message, and drop its oldest one or make a dead letter of it."""
         try:
             settings = self.management.fetch_queue(queue)
         except BrokerError:
             return
-        limit = read_dropping_limit(settings)
-        if limit is None:
+        if not rabbitmq_limits.has_limit(settings):
             return
-        waiting = settings.get("messages_ready") or 0
+        ready_count = settings.get("messages_ready") or 0
         # The queue's own count is current, but asking for it may take a permission.
         with suppress(BrokerError), self._open_channel() as channel:
-            waiting = channel.queue_declare(queue, passive=True).message_count
-        if waiting >= limit:
-            raise BrokerBusy(f"{queue} is full, and would drop its oldest message.")
+            ready_count = channel.queue_declare(queue, passive=True).message_count
+        if not rabbitmq_limits.has_room(settings, ready_count, size):
+            raise BrokerBusy(f"{queue} is full, and would drop or refuse a message.")
 
     def check_accepting(self) -> None:
         """RabbitMQ only tells of an alarm once a connection has published."""

@@ -10,7 +10,10 @@ WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check its URL 
 KEYED_EXCHANGES = ("direct", "topic", "fanout")
 """These route by the key alone."""
 LIVE_COUNTS = "disable_stats=true&enable_queue_totals=true"
-NO_STATISTICS = "RabbitMQ collects no statistics, so the registry can't see policies, a purge or a hung consumer."
+NO_STATISTICS = (
+    "RabbitMQ collects no statistics, so the registry can't see policies, a purge, a restart or a hung consumer."
+)
+LOWEST_WINS = ("message-ttl", "max-length", "max-length-bytes")
 MAX_FOLLOWED_QUEUES = 20
 SAMPLE_SECONDS = 5
 
@@ -47,6 +50,12 @@ class Management:
         statistics = self.fetch_queue(name, query).get("message_stats") or {}
         samples = (statistics.get(f"{event}_details") or {}).get("samples", ())
         return int(min((sample["sample"] for sample in samples), default=statistics.get(event, 0)))
+
+    def fetch_activity(self, name: str, *, seconds_ago: int) -> dict[int, bool]:
+        """Tell for recent times, in RabbitMQ's milliseconds, whether it remembers any work of the queue until then."""
+        queue = self.fetch_queue(name, f"data_rates_age={seconds_ago}&data_rates_incr={SAMPLE_SECONDS}")
+        samples = (queue.get("reductions_details") or {}).get("samples", ())
+        return {sample["timestamp"]: bool(sample["sample"]) for sample in samples}
 
     def count_first_deliveries(self, name: str, *, seconds_ago: int = 0) -> int:
         delivery_count = self.count_events(name, "deliver_get", seconds_ago=seconds_ago)
@@ -162,18 +171,9 @@ class Management:
 def read_setting(queue: dict[str, Any], setting: str) -> Any:
     policy = queue.get("effective_policy_definition") or {}
     value = (queue.get("arguments") or {}).get(f"x-{setting}", policy.get(setting))
-    if setting in ("message-ttl", "max-length") and isinstance(value, int) and isinstance(policy.get(setting), int):
+    if setting in LOWEST_WINS and isinstance(value, int) and isinstance(policy.get(setting), int):
         return min(value, policy[setting])
     return value
-
-
-def read_dropping_limit(queue: dict[str, Any]) -> int | None:
-    """Return the number of waiting messages at which a new one pushes the oldest out, to nowhere."""
-    limit = read_setting(queue, "max-length")
-    is_dropping = read_setting(queue, "overflow") in (None, "drop-head")
-    keeps_dropped = read_setting(queue, "dead-letter-exchange") is not None
-    # With a limit of 0, a queue is always full, and only serves consumers that are ready.
-    return limit if limit and isinstance(limit, int) and is_dropping and not keeps_dropped else None
 
 
 def is_wait_queue(queue: dict[str, Any]) -> bool:

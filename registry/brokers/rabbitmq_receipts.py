@@ -39,6 +39,17 @@ def record_counts(management: Management, queues: Sequence[str]) -> str:
     return " ".join(counts)
 
 
+def record_run(management: Management, queues: Sequence[str]) -> str:
+    """Return a time of each queue that RabbitMQ remembers. A restart makes it forget all earlier times."""
+    times = []
+    for queue in queues[:MAX_QUEUES]:
+        with suppress(BrokerError):
+            activity = management.fetch_activity(queue, seconds_ago=SAMPLE_SECONDS)
+            if any(activity.values()):
+                times.append(f"{_abbreviate(queue)}{max(activity)}")
+    return " ".join(times)
+
+
 def _estimate_dropped(management: Management, queue: str) -> int:
     """Return how many more messages were published than delivered or still waiting.
 
@@ -84,7 +95,7 @@ class QueueState:
             return self._judge_without_counts("The queue's counts were not recorded when it was sent.")
         finished_count = self.management.count_events(self.name, "ack")
         if finished_count < count_before:
-            return Receipt(Evidence.GONE, f"{self.name} was deleted or RabbitMQ was restarted after it was sent.")
+            return self._describe_restart()
         age_s = (datetime.now(UTC) - message.sent_at).total_seconds()
         if self.ready_count and not self._has_only_newer(age_s):
             return self._describe_backlog()
@@ -105,7 +116,22 @@ class QueueState:
         # A quorum queue reports its length late too.
         if age_s < REPORT_SECONDS and self.management.fetch_queue(self.name).get("type") != CLASSIC:
             return TOO_EARLY
-        return TAKEN
+        return self._check_run(message)
+
+    def _check_run(self, message: SentMessage) -> Receipt:
+        """After a restart, other messages can bring the counts to what is expected."""
+        recorded_at = self._find_entry(message.broker_run)
+        # The statistics of a new queue begin some seconds late.
+        known_at = int(recorded_at or (message.sent_at.timestamp() + PROMPT_SECONDS) * 1_000)
+        activity = self.management.fetch_activity(self.name, seconds_ago=PERIODS_S[-1])
+        if recorded_at and not activity:
+            return TOO_EARLY
+        if all(is_remembered for at, is_remembered in activity.items() if at >= known_at):
+            return TAKEN
+        return self._describe_restart()
+
+    def _describe_restart(self) -> Receipt:
+        return Receipt(Evidence.GONE, f"{self.name} was deleted or RabbitMQ was restarted after it was sent.")
 
     def _has_only_newer(self, age_s: float) -> bool:
         """A queue delivers in order, so a message has left it if fewer wait than have arrived since."""
@@ -131,10 +157,13 @@ class QueueState:
 
     def _parse_counts(self, position: str) -> tuple[int | None, int]:
         """Return how many messages the queue had acknowledged and dropped."""
-        acknowledged, _, dropped = position.partition(_abbreviate(self.name))[2].partition(" ")[0].partition("/")
+        acknowledged, _, dropped = self._find_entry(position).partition("/")
         if not acknowledged:
             return None, 0
         return int(acknowledged), int(dropped or 0)
+
+    def _find_entry(self, entries: str) -> str:
+        return entries.partition(_abbreviate(self.name))[2].partition(" ")[0]
 
 
 def _abbreviate(queue: str) -> str:

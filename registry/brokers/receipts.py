@@ -37,6 +37,10 @@ class SentMessage(NamedTuple):
     position: str
     """See `SendOutcome.position`. Empty if a person said that the message arrived."""
     sent_at: datetime
+    attempt: str = ""
+    """Its header ATTEMPT. A log that has lost its latest writes gives their positions to other messages."""
+    broker_run: str = ""
+    """See `SendOutcome.broker_run`."""
 
 
 TAKEN = Receipt(Evidence.TAKEN)

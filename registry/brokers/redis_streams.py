@@ -1,9 +1,10 @@
 """Redis Streams: copies entries by their ID, and leaves them in the stream."""
 
 import time
-from collections.abc import Generator, Sequence, Set
+from collections.abc import Generator, Iterator, Sequence, Set
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import cached_property
 from itertools import chain
 from typing import Any
 
@@ -21,6 +22,7 @@ from .base import (
     MESSAGE_ID,
     REDIS_FIELDS,
     REGISTRY_PREFIX,
+    RESTARTED,
     Broker,
     BrokerBusy,
     BrokerError,
@@ -43,7 +45,8 @@ from .base import (
     needs_id_header,
     to_text,
 )
-from .receipts import SentMessage
+from .hazards import NO_HAZARD, Answer, Hazard
+from .receipts import TAKEN, Receipt, SentMessage
 from .redis_entries import Fields, encode, read_members, write_members
 from .redis_streams_description import ALL_FIELDS, BODY
 
@@ -53,6 +56,7 @@ MAX_BATCH = 50
 """The maximum number of entries per request, because their size is unknown until they arrive."""
 MAX_PENDING = 10_000
 TIMEOUT_S = 10
+NO_INFO = "The registry's Redis user may not run INFO."
 
 
 class RedisStreams(LogBroker, Broker):
@@ -64,6 +68,7 @@ class RedisStreams(LogBroker, Broker):
     def __init__(self, place: QueueAddress) -> None:
         self.name = place.name
         self.field = place.kind or BODY
+        self._last_deleted_id = (0, 0)
         # By default, the client repeats a command whose answer was lost, which could add the entry twice.
         no_retry = Retry(NoBackoff(), 0)
         # By default, the client follows a server's notice to move to another host, which was not checked, and logs in
@@ -114,16 +119,63 @@ class RedisStreams(LogBroker, Broker):
         pending_ids = {to_text(entry["message_id"]) for entry in entries}
         if len(entries) == MAX_PENDING:
             delivered_id = _parse_position(entries[-1]["message_id"])
-        unread = {position for position in positions if _parse_position(position or last_id) > delivered_id}
+        # An entry beyond the stream's last ID was lost, so nobody waits for it.
+        newest_id = _parse_position(last_id)
+        unread = {
+            position for position in positions if delivered_id < _parse_position(position or last_id) <= newest_id
+        }
         return unread | (positions & (pending_ids | {""}) if pending_ids else set())
 
-    def list_dropped(self, messages: Sequence[SentMessage]) -> Set[str]:
-        info = self._fetch_info()
-        first = _parse_position(info["first-entry"][0]) if info["first-entry"] else None
-        # Many consumers delete an entry with XDEL when they acknowledge it. Trimming doesn't raise this ID.
-        last_deleted = _parse_position(info.get("max-deleted-entry-id", "0-0"))
-        undeleted = [position for position, _ in messages if _parse_position(position) > last_deleted]
-        return {position for position in undeleted if first is None or _parse_position(position) < first}
+    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+        """An ID has the time of its entry, so no other entry gets it."""
+        for message in messages:
+            if self._call(self.redis.xrange, self.name, min=message.position, max=message.position):
+                yield message, TAKEN
+            else:
+                yield message, self._judge_missing(message)
+
+    def _judge_missing(self, message: SentMessage) -> Receipt:
+        """Many consumers delete an entry with XDEL when they acknowledge it. Trimming doesn't count as a deletion."""
+        position = _parse_position(message.position)
+        if position > self._last_deleted_id:
+            # The entry may have been deleted since the last question.
+            self._last_deleted_id = _parse_position(self._fetch_info().get("max-deleted-entry-id", "0-0"))
+        if position > self._last_deleted_id:
+            return self.describe_loss()
+        if not self._run:
+            return self.describe_loss(f"{NO_INFO} So it can't tell a deletion from a loss in a restart.")
+        return TAKEN if message.broker_run == self._run else self.describe_loss(RESTARTED)
+
+    @cached_property
+    def _server_info(self) -> dict[str, Any]:
+        """Empty if the user may not ask."""
+        try:
+            server_info: dict[str, Any] = self._call(self.redis.info)
+        except Unreachable:
+            raise
+        except BrokerError:
+            return {}
+        return server_info
+
+    @property
+    def _run(self) -> str:
+        """A restart or a failover begins a new history of replication, also on a server without replicas."""
+        return str(self._server_info.get("master_replid", ""))
+
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        """A stream has no limit of its own, and the registry doesn't trim it."""
+        try:
+            policy = self._server_info.get("maxmemory_policy")
+        except BrokerError as error:
+            return Hazard(Answer.UNKNOWN, str(error))
+        if policy is None:
+            return Hazard(Answer.UNKNOWN, f"{NO_INFO} So it can't see whether Redis evicts keys.")
+        if policy.startswith("allkeys") and self._server_info.get("maxmemory"):
+            return Hazard(Answer.UNKNOWN, f"With the policy {policy}, Redis may evict any stream when it is full.")
+        return NO_HAZARD
+
+    def assess_replacement(self) -> Hazard:
+        return NO_HAZARD
 
     def check_accepting(self) -> None:
         """Redis refuses the ID 0-0, but only after it has checked whether it takes writes."""
@@ -211,6 +263,7 @@ class RedisStreams(LogBroker, Broker):
         if not fields:
             return SendOutcome(SendStatus.UNSENDABLE, f"{self.name} needs a JSON object, and this body is not one.")
         self._call(self.redis.ping)
+        run = self._run
         try:
             entry_id = self.redis.execute_command("XADD", self.name, "NOMKSTREAM", "*", *chain(*fields))  # type: ignore[no-untyped-call]
         except redis.ResponseError as error:
@@ -219,7 +272,7 @@ class RedisStreams(LogBroker, Broker):
         except redis.RedisError as connection_error:
             return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
         return (
-            SendOutcome(SendStatus.CONFIRMED, position=to_text(entry_id))
+            SendOutcome(SendStatus.CONFIRMED, position=to_text(entry_id), broker_run=run)
             if entry_id
             else SendOutcome(SendStatus.REFUSED, f"There is no stream {self.name}.")
         )

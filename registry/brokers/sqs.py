@@ -45,6 +45,7 @@ from .base import (
     needs_id_header,
     to_text,
 )
+from .hazards import NO_HAZARD, Hazard
 from .receipts import Receipt, RouteTrace, SentMessage
 from .sqs_description import ID_HEADERS, find_region
 from .sqs_receipts import build_receipt, compute_delay, parse_redrive_policy
@@ -114,6 +115,13 @@ class SQS(Broker):
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
         attributes = self._fetch_attributes(self.queue)
         return [build_receipt(self.name, attributes, message) for message in messages]
+
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        """A queue holds any number of messages."""
+        return NO_HAZARD
+
+    def assess_replacement(self) -> Hazard:
+        return NO_HAZARD
 
     def trace_route(self, message: OutgoingMessage) -> RouteTrace:
         return self._route

@@ -8,6 +8,7 @@ from typing import Any, Literal
 from django.utils import timezone
 from django.utils.text import capfirst
 
+from registry.brokers.hazards import Answer, Hazard
 from registry.dead_letters.connecting.readers import Audience, OtherReader
 from registry.dead_letters.redrives.destination_plans import DestinationPlan
 from registry.dead_letters.redrives.round_trip import RoundTrip
@@ -27,7 +28,15 @@ CODES = (
     # Nothing useful is sent.
     *("content_gone", "broker", "refused", NO_MESSAGES, "all_left_out", "empty_body"),
     # Messages are lost, or processed wrongly.
-    *(LOST_FAILURES, "wrong_queue", "overtaken", "deduplication_window", "strict_order"),
+    *(
+        LOST_FAILURES,
+        "removes_waiting",
+        "replaces_newer",
+        "wrong_queue",
+        "overtaken",
+        "deduplication_window",
+        "strict_order",
+    ),
     # They fail again, or wait.
     *("stuck_consumer", "still_failing", "listener", "unreached", "breaker", "obstacle"),
     *("other_readers", "edited", "no_receipts", "wait_queues", "queue", "way_back", "older_messages"),
@@ -77,6 +86,7 @@ def check_destination(part: DestinationPlan, trip: RoundTrip | None) -> list[Che
         checks += _check_audience(part.audience)
         checks += _check_stuck_consumers(part.route)
     if trip:
+        checks += _check_other_messages(trip)
         checks += _check_consumer(part, trip)
         checks += _check_way_back(part, trip)
     return [replace(check, topic=part.topic) for check in checks]
@@ -179,6 +189,23 @@ def _check_stuck_consumers(route: Route) -> Iterator[Check]:
         # Any service may report any name, so only the design's names are shown.
         name = group if route.topic and group in route.topic.consumer_groups else "A consumer"
         yield Check("stuck_consumer", "attention", f"{name} is stuck, so its messages would wait", f"{wait}.")
+
+
+def _check_other_messages(trip: RoundTrip) -> Iterator[Check]:
+    match trip.removal:
+        case Hazard(Answer.NO):
+            yield Check("removes_waiting", "met", "No waiting message is pushed out")
+        case Hazard(Answer.YES, reason):
+            yield Check("removes_waiting", "met", "The redrive waits while the destination is full", reason)
+        case Hazard(Answer.UNKNOWN, reason):
+            yield Check("removes_waiting", "unknown", "whether waiting messages are pushed out", reason)
+    match trip.replacement:
+        case Hazard(Answer.NO):
+            yield Check("replaces_newer", "met", "No newer value is replaced")
+        case Hazard(Answer.YES, reason):
+            yield Check("replaces_newer", "attention", f"{reason} A message stays open if its key has a newer record.")
+        case Hazard(Answer.UNKNOWN, reason):
+            yield Check("replaces_newer", "unknown", "whether newer values are replaced", reason)
 
 
 def _check_consumer(part: DestinationPlan, trip: RoundTrip) -> Iterator[Check]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 
-from django.db.models import OuterRef, Q, QuerySet, Subquery, Value
+from django.db.models import BigIntegerField, OuterRef, Q, QuerySet, Subquery, Value
 from django.db.models.functions import Coalesce
 from django.utils import timezone
 
@@ -36,15 +36,19 @@ def record_reading(job: RedriveJob) -> datetime | None:
     """Ask the broker, and record the answer. Return when the oldest message that it will be asked about was sent."""
     unread_items = select_unread().filter(job=job)
     attempts = RedriveAttempt.objects.filter(item=OuterRef("pk"), state=RedriveAttempt.State.CONFIRMED)
-    stored_at = Coalesce(Subquery(attempts.order_by("number").values("position")[:1]), Value(""))
-    sent_to = Coalesce(Subquery(attempts.order_by("number").values("destination")[:1]), Value(job.topic))
-    columns = ("pk", stored_at, "settled_at", sent_to, "letter__consumer", "letter__origin")
+    first_attempt = attempts.order_by("number")[:1]
+    stored_at = Coalesce(Subquery(first_attempt.values("position")), Value(""))
+    sent_to = Coalesce(Subquery(first_attempt.values("destination")), Value(job.topic))
+    number = Subquery(first_attempt.values(sent_number=Coalesce("sent_with", "pk", output_field=BigIntegerField())))
+    run = Coalesce(Subquery(first_attempt.values("broker_run")), Value(""))
+    columns = ("pk", stored_at, "settled_at", number, run, sent_to, "letter__consumer", "letter__origin")
     rows = unread_items.order_by("is_read_assumed", "position").values_list(*columns)[:MAX_CHECKED]
     sent_by_topic: dict[str, dict[tuple[str, str], dict[int, SentMessage]]] = {}
-    for key, position, sent_at, topic, consumer, origin in rows:
+    for key, position, sent_at, sent_number, broker_run, topic, consumer, origin in rows:
         # A queue counts all its messages together.
         failure = ("", "") if places.is_queue(job.source.broker, job.topics[topic]) else (consumer, origin)
-        sent_by_topic.setdefault(topic, {}).setdefault(failure, {})[key] = SentMessage(position, sent_at)
+        message = SentMessage(position, sent_at, str(sent_number or ""), broker_run)
+        sent_by_topic.setdefault(topic, {}).setdefault(failure, {})[key] = message
     items_by_receipt: dict[Receipt, list[int]] = {}
     for topic, sent_by_failure in sent_by_topic.items():
         for key, receipt in _fetch_receipts(job, topic, sent_by_failure).items():

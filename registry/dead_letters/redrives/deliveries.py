@@ -36,7 +36,7 @@ class Deliveries:
     audience: Audience
 
 
-def predict(job: RedriveJob, part: DestinationPlan, *, is_compacted: bool | None) -> Deliveries:
+def predict(job: RedriveJob, part: DestinationPlan) -> Deliveries:
     """`job` has the settings of the redrive, and isn't saved."""
     shared_ids = part.letters.values(event_id=EVENT_ID).annotate(count=Count("pk")).filter(count__gt=1).order_by()
     sharing = part.letters.alias(event_id=EVENT_ID).filter(event_id__in=shared_ids.values("event_id"))
@@ -51,7 +51,7 @@ def predict(job: RedriveJob, part: DestinationPlan, *, is_compacted: bool | None
         for letter in DeadLetter.objects.filter(pk__in=own_keys).select_related("payload")
     ]
     events = list(same_events.sort_by_event(item_contents.preview_items(job, items)).values())
-    marks = SkipMarks([part.route], lambda _: is_compacted)
+    marks = SkipMarks([part.route], lambda _: part.replaces_newer)
     others = [_predict_reader(reader, part, events, marks) for reader in part.audience.others]
     others = [reader for reader in others if reader.letters]
     is_exclusive = part.audience.is_exclusive or bool(part.audience.others and part.audience.asked_at and not others)

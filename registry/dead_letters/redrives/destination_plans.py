@@ -12,6 +12,7 @@ from django.db.models import Case, Count, Max, Min, Q, QuerySet, Value, When
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.brokers.hazards import Answer
 from registry.dead_letters import guarantees
 from registry.dead_letters.collection import refreshing, rereading
 from registry.dead_letters.connecting import readers
@@ -115,7 +116,7 @@ class Overtaken:
 class Tally:
     """Messages with the same content hold and the same error, as far as the error tables list it."""
 
-    columns: Mapping[str, str | None]
+    columns: Mapping[str, Any]
     clause: Clause | None
     """The clause that forbids to retry them."""
     holds: Sequence[Hold]
@@ -200,6 +201,10 @@ class DestinationPlan:
     grade_because: str
     repeated: int = 0
     """The number of further dead letters of the same events. Each event is sent once."""
+    removes_waiting: Answer | None = None
+    """Whether sending can remove a message that a consumer still waits for. None if the broker wasn't asked."""
+    replaces_newer: Answer | None = None
+    """Whether a message can replace a newer value of its key."""
     made_at: datetime = field(default_factory=timezone.now)
 
     @property
@@ -238,6 +243,7 @@ def plan_destination(
     destination: str = "",
     choices: targets.Choices | None = None,
     asks_broker: bool = False,
+    holds_keyed: bool = False,
 ) -> DestinationPlan:
     """Takes a constant number of statements, apart from refreshing stale messages. Raises Invalid.
 
@@ -255,7 +261,7 @@ def plan_destination(
         destinations = _sum_destinations(origin_counts)
         route = load_route(source, destination or next((other.topic for other in destinations), ""))
         letters = letters.alias(target=target).filter(target=route.name) if route.name else letters.none()
-        routed = holds.annotate(letters, route)
+        routed = holds.annotate(letters, route, holds_keyed=holds_keyed)
         tallies = _count_tallies(routed, route, included)
         counts = _sum_counts(tallies)
         sendable = _select_sendable(routed, tallies)
@@ -408,7 +414,7 @@ def _count_tallies(letters: QuerySet[Any], route: Route, included: Collection[Ho
     for row in letters.values(*holds.COLUMNS).annotate(**counts).order_by():
         columns = {name: row.pop(name) for name in holds.COLUMNS}
         clause = route.find_forbidding_clause(columns["failed_status"], columns["failed_code"])
-        own_holds = holds.list_holds(columns["content_hold"], clause)
+        own_holds = holds.list_holds(columns["content_hold"], columns["may_replace"], clause)
         tallies.append(Tally(columns, clause, own_holds, holds.find_obstacle(own_holds, included), row))
     return tallies
 

@@ -112,7 +112,7 @@ def _explain_skipped(job: RedriveJob, routes: list[Route], letters: list[Any]) -
     }
     for route in routes:
         routed = DeadLetter.objects.filter(pk__in=[letter.pk for letter in letters if letter.target == route.name])
-        notes |= holds.explain_left_out(routed, route, job.included)
+        notes |= holds.explain_left_out(routed, route, job)
     return notes
 
 

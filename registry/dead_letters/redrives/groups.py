@@ -32,6 +32,7 @@ NOTES: Mapping[str, str] = {
     Hold.TOMBSTONES: "a tombstone deletes its key",
     Hold.SUSPECTED_ENVELOPES: "would be sent whole",
     Hold.ENVELOPES: "would be sent whole",
+    Hold.KEYED: "the destination may be compacted",
     NOT_OPEN: "redriven, set aside, closed, or held for a decision",
 }
 

@@ -2,13 +2,15 @@
 
 import json
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from django.db.models import Count, QuerySet
 
+from registry.brokers.hazards import Answer
 from registry.dead_letters import edits, second_person
 from registry.dead_letters.redrives import checks, deliveries, groups, holds, round_trip, targets
 from registry.dead_letters.redrives.checks import Check
@@ -180,22 +182,21 @@ def make_plan(
     choices = targets.choose_defaults(source, destination) if choices is None else choices
     included = frozenset(included).intersection(holds.INCLUDABLE)
 
-    def plan_part(topic: str) -> DestinationPlan:
-        return plan_destination(
-            source, selector, by=by, destination=topic, choices=choices, included=included, asks_broker=asks_broker
-        )
-
-    first = plan_part(destination)
+    plan_part = partial(
+        plan_destination, source, selector, by=by, choices=choices, included=included, asks_broker=asks_broker
+    )
+    first = plan_part(destination=destination)
     further = topics[1:] if topics else [other.topic for other in first.other_destinations[:MAX_LISTED]]
-    parts = [first, *(plan_part(topic) for topic in dict.fromkeys(further) if topic != first.topic)]
+    parts = [first, *(plan_part(destination=topic) for topic in dict.fromkeys(further) if topic != first.topic)]
     trips = {}
     is_compared = True
     for index, part in enumerate(parts):
+        if asks_broker and part.is_ready:
+            parts[index], trips[part.topic] = _ask_broker(part, plan_part, sends_envelopes=Hold.ENVELOPES in included)
+    for index, part in enumerate(parts):
         if not part.is_ready:
             continue
-        if asks_broker:
-            trips[part.topic] = round_trip.check(source, part, sends_envelopes=Hold.ENVELOPES in included)
-        prediction = _predict(part, trips.get(part.topic), choices, included)
+        prediction = _predict(part, choices, included)
         parts[index] = replace(part, repeated=prediction.repeated, audience=prediction.audience)
         is_compared &= prediction.is_complete
     selection = selector.select(source)
@@ -224,9 +225,24 @@ def make_plan(
     )
 
 
-def _predict(
-    part: DestinationPlan, trip: RoundTrip | None, choices: targets.Choices, included: Collection[Hold]
-) -> deliveries.Deliveries:
+def _ask_broker(
+    part: DestinationPlan, plan_part: Callable[..., DestinationPlan], *, sends_envelopes: bool
+) -> tuple[DestinationPlan, RoundTrip]:
+    """Add the broker's answers. If it doesn't say whether it replaces values, plan again without keyed messages."""
+    source = part.route.source
+    trip = round_trip.check(source, part, sends_envelopes=sends_envelopes)
+    replacement = trip.replacement
+    if replacement and replacement.answer is Answer.UNKNOWN:
+        sending = part.sending
+        part = plan_part(destination=part.topic, holds_keyed=True)
+        if part.sending != sending:
+            trip = round_trip.check(source, part, sends_envelopes=sends_envelopes) if part.is_ready else RoundTrip()
+            trip.replacement = replacement
+    part = replace(part, removes_waiting=trip.removal.answer if trip.removal else None)
+    return replace(part, replaces_newer=replacement.answer if replacement else None), trip
+
+
+def _predict(part: DestinationPlan, choices: targets.Choices, included: Collection[Hold]) -> deliveries.Deliveries:
     job = RedriveJob(
         source=part.route.source,
         destination=part.topic,
@@ -235,7 +251,7 @@ def _predict(
         sends_envelopes=Hold.ENVELOPES in included,
     )
     with limit_planning():
-        return deliveries.predict(job, part, is_compacted=trip.is_compacted if trip else None)
+        return deliveries.predict(job, part)
 
 
 def _find_refusal(needed_parts: Sequence[DestinationPlan], trips: Sequence[RoundTrip]) -> str:

@@ -18,6 +18,7 @@ from registry.brokers import (
     get_header,
 )
 from registry.brokers.description import FailureRecord
+from registry.brokers.hazards import NO_HAZARD, Answer, Hazard, find_worst
 from registry.brokers.receipts import RouteTrace
 from registry.brokers.redis_streams_description import BODY, moves_body
 from registry.dead_letters import edits
@@ -42,6 +43,7 @@ MAX_RETRY_SECONDS = 86_400
 """Caps the time in wait queues, which is computed from a count of tries that anyone can write into a header."""
 MAX_EXAMINED = 50
 """How many of the newest messages are checked in advance. The others are checked when they are sent."""
+NOT_ASKED = Hazard(Answer.UNKNOWN, "The broker couldn't be asked.")
 MISSING_ID = (
     "At least one message failed because it has no ID, so consumers can't recognize its duplicates. A redrive adds"
     " none. Have the producer send the event once more, with an ID."
@@ -76,7 +78,9 @@ class RoundTrip:
     missing_receipts: str = ""
     """What the broker won't tell about them."""
     has_listener: bool | None = None
-    is_compacted: bool | None = None
+    removal: Hazard | None = None
+    """None if no message was examined."""
+    replacement: Hazard | None = None
     busy_retry_queue: str = ""
     """A retry queue whose other messages hide whether a redriven one has failed again."""
     wait_queues: set[str] = field(default_factory=set)
@@ -139,6 +143,7 @@ def check(source: DeadLetterSource, plan: DestinationPlan, *, sends_envelopes: b
     edit_by_letter = {edit.letter_id: edit for edit in edits.select_newest([letter for letter, _ in newest])}
     try:
         with connections.open(source.broker, plan.topic, plan.topic_kind) as client:
+            trip.replacement = client.assess_replacement()
             trip.missing_receipts = client.explain_missing_receipts()
             for letter, original in newest:
                 edit = edit_by_letter.get(letter.pk)
@@ -153,12 +158,6 @@ def check(source: DeadLetterSource, plan: DestinationPlan, *, sends_envelopes: b
                 _check_body_field(trip, source, plan, original, message)
                 _examine(trip, client, letter, original, message)
                 trip.doubts.add(finder.explain_other_dead_place(letter.origin, plan.topic))
-            with suppress(BrokerError):
-                trip.is_compacted = client.is_compacted()
-                if trip.is_compacted:
-                    trip.obstacles.add(
-                        f"{plan.topic} is compacted. A message stays open if its key has a newer record."
-                    )
             if trip.example:
                 with suppress(BrokerError):
                     trip.has_listener = client.has_listener(trip.example.consumer)
@@ -173,6 +172,9 @@ def check(source: DeadLetterSource, plan: DestinationPlan, *, sends_envelopes: b
     except BrokerError as error:
         trip.obstacles.add(f"The registry couldn't check where a second failure goes. {error}")
     trip.doubts.discard("")
+    trip.replacement = trip.replacement or NOT_ASKED
+    if newest and not trip.examined and not trip.skipped:
+        trip.removal = NOT_ASKED
     _check_groups(trip, source, plan, [original for _, original in newest])
     if plan.unknown_origin and plan.audience.is_queue and plan.topic not in finder.failure_origins:
         trip.other_feeders = finder.failure_origins
@@ -211,6 +213,7 @@ def _examine(
     source = letter.source
     trace = client.trace_route(message)
     trip.examined += 1
+    trip.removal = find_worst((trip.removal or NO_HAZARD, client.assess_removal(message)))
     trip.consumers.add(letter.consumer)
     if sdks.find_missing_id_place(HeaderFields(original.headers)):
         trip.obstacles.add(MISSING_ID)

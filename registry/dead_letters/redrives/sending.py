@@ -21,9 +21,9 @@ from registry.dead_letters.content.payloads import PlainPayload, find_decryption
 from registry.dead_letters.content.source_schemas import bind_mask
 from registry.dead_letters.redrives import reports, watching
 from registry.dead_letters.redrives.claiming import Claim, claim
-from registry.dead_letters.redrives.compaction import Compaction
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
+from registry.dead_letters.redrives.other_messages import ValueGuard, require_known_limit
 from registry.dead_letters.redrives.recovery import expire_attempts
 from registry.dead_letters.redrives.results import decide_results, record_doubt
 from registry.dead_letters.redrives.round_trip import describe_doubt, sum_waits
@@ -55,6 +55,7 @@ WAITING_FOR_BROKER = "Waiting for the broker."
 MAX_REASON_LENGTH = 400
 MAX_UNREAD = timedelta(minutes=5)
 """How long a redrive continues while its dead letter queue can't be read and new failures would go unnoticed."""
+SETBACKS = (AttemptOutcome.NOT_SENT, AttemptOutcome.UNKNOWN)
 ItemState = RedriveItem.State
 JobState = RedriveJob.State
 
@@ -158,23 +159,25 @@ def _send_batches(lease: Lease, routes: Sequence[Route], until: float, *, resend
         for topic, kind in job.topics.items():
             clients[topic] = stack.enter_context(connections.open(job.source.broker, topic, kind))
             clients[topic].check_accepting()
-        compaction = Compaction(clients)
-        skip_marks = SkipMarks(routes, compaction.is_compacted)
+        guard = ValueGuard(job, clients)
+        skip_marks = SkipMarks(routes, guard.replaces_values)
         while time.monotonic() < until and _wait_for_rate(lease.job, until):
             if reason := find_stop_reason(lease.job):
                 stop(lease, reason)
                 raise LostLease
-            claims = [skip_marks.add_to(compaction.check(claimed)) for claimed in claim(lease, resends=resends)]
+            claims = [skip_marks.add_to(guard.check_value(claimed)) for claimed in claim(lease, resends=resends)]
             if not claims:
                 break
             results = _send_all(clients, claims, lease)
             settle_with_retries(results)
-            for send_result in results:
-                if send_result.outcome in (AttemptOutcome.NOT_SENT, AttemptOutcome.UNKNOWN):
-                    raise BrokerError(send_result.reason)
-            sent_count += len(results)
-            if lease.job.setbacks:
+            unsent = [send_result for send_result in results if send_result.outcome in SETBACKS]
+            # A small destination only takes a part of each batch, and that is progress.
+            is_confirmed = any(send_result.outcome == AttemptOutcome.CONFIRMED for send_result in results)
+            if lease.job.setbacks and (is_confirmed or not unsent):
                 RedriveJob.objects.filter(pk=job.pk).update(setbacks=0)
+            if unsent:
+                raise BrokerError(unsent[0].reason)
+            sent_count += len(results)
     return sent_count
 
 
@@ -232,9 +235,11 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
         try:
             client = clients[current_claim.attempt.destination or ""]
             _record_way_back(client, current_claim, lease.job)
+            require_known_limit(lease.job, client, current_claim)
             outcome = client.send(current_claim.message)
             reason = _clean_answer(outcome.reason, current_claim)
-            results.append(SendResult(current_claim, _RESULT_BY_STATUS[outcome.sent], reason, outcome.position))
+            status = _RESULT_BY_STATUS[outcome.sent]
+            results.append(SendResult(current_claim, status, reason, outcome.position, outcome.broker_run))
             stop_reason = results[-1].reason if outcome.sent == SendStatus.UNKNOWN else ""
         except SendingForbidden as error:
             results.append(SendResult(current_claim, AttemptOutcome.REFUSED, str(error)))

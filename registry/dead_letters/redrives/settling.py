@@ -42,6 +42,7 @@ class SendResult:
     outcome: AttemptOutcome
     reason: str = ""
     position: str = ""
+    broker_run: str = ""
 
 
 def settle_with_retries(results: Sequence[SendResult]) -> None:
@@ -117,7 +118,14 @@ def _settle_group(
         note = f"Not sent: {reason}" if outcome == AttemptOutcome.NOT_SENT else reason
         attempts = RedriveAttempt.objects.filter(pk__in=[send_result.claim.attempt.pk for send_result in group])
         positions = [When(pk=sent.claim.attempt.pk, then=Value(sent.position)) for sent in group if sent.position]
-        attempts.update(state=state, settled_at=now, why=note, position=Case(*positions, default=Value("")))
+        runs = [When(pk=sent.claim.attempt.pk, then=Value(sent.broker_run)) for sent in group if sent.broker_run]
+        attempts.update(
+            state=state,
+            settled_at=now,
+            why=note,
+            position=Case(*positions, default=Value("")),
+            broker_run=Case(*runs, default=Value("")),
+        )
         letters = [send_result.claim.attempt.letter_id for send_result in group]
         _update_letters(job, letters, LetterState.PUBLISHING, outcome, was_uncertain, note, now)
 
@@ -133,7 +141,7 @@ def _settle_late(
         note = f"Recorded late. {send_result.reason}".strip()[:500]
         state = AttemptState.CONFIRMED if outcome == AttemptOutcome.CONFIRMED else AttemptState.REFUSED
         RedriveAttempt.objects.filter(pk=attempt.pk, state=AttemptState.UNKNOWN).update(
-            state=state, settled_at=now, why=note, position=send_result.position
+            state=state, settled_at=now, why=note, position=send_result.position, broker_run=send_result.broker_run
         )
         if outcome == AttemptOutcome.CONFIRMED:
             returns.correct_delivered([attempt], now)

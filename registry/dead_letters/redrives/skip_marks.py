@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from registry.brokers.hazards import Answer
 from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives.addressees import Addressee
 from registry.dead_letters.redrives.route import Route
@@ -22,9 +23,9 @@ SKIP = "x-registry-skip"
 class SkipMarks:
     """For one plan, or one time slice of a redrive."""
 
-    def __init__(self, routes: Sequence[Route], is_compacted: Callable[[str], bool | None]) -> None:
+    def __init__(self, routes: Sequence[Route], replaces_values: Callable[[str], Answer | None]) -> None:
         self._routes = {route.name: route for route in routes if _reaches_each_group(route)}
-        self._is_compacted = is_compacted
+        self._replaces_values = replaces_values
         self._readers: dict[str, set[str]] = {}
 
     def add_to(self, claim: Claim) -> Claim:
@@ -47,7 +48,7 @@ class SkipMarks:
             self._readers[topic] = _load_readers(route)
         other_groups = sorted(self._readers[topic] - {addressee.group for addressee in addressees})
         # Compaction deletes the original, so that the redriven message is all that a later reader gets of its key.
-        if not other_groups or self._is_compacted(topic) is not False:
+        if not other_groups or self._replaces_values(topic) is not Answer.NO:
             return []
         return other_groups
 

@@ -202,6 +202,11 @@ class RedriveJob(models.Model):
         """The kind of each of its destinations."""
         return {self.topic: self.topic_kind, **self.further_destinations}
 
+    def get_planned(self, topic: str, name: str) -> object:
+        """Return a field of the plan for this destination, or None if its plan has no such field."""
+        parts = (self.plan, *self.plan.get("further_plans", ()))
+        return next((part.get(name) for part in parts if part.get("topic") == topic), None)
+
 
 class RedriveItem(models.Model):
     """A message in a redrive, and its state."""
@@ -304,6 +309,8 @@ class RedriveAttempt(models.Model):
     why = models.CharField(max_length=500, blank=True)
     position = models.CharField(max_length=200, blank=True, db_default="")
     """See `brokers.SendOutcome.position`."""
+    broker_run = models.CharField(max_length=200, blank=True, db_default="")
+    """See `brokers.SendOutcome.broker_run`."""
     body_hash = models.CharField(max_length=32, blank=True, db_default="")
     """Recognizes the message if it fails again without its headers: see `messages.hash_body`."""
     group_hash = models.CharField(max_length=32, blank=True, default="", db_default="")

@@ -38,7 +38,7 @@ KEEP_COUNTS = "-rabbit core_metrics_gc_interval 86400000"
 """By default, a clean-up every two minutes loses the last counts of closed connections, which can hide a purge."""
 SHARED_RABBITMQ = "REGISTRY_TEST_RABBITMQ"
 """The variable with the URL of the server that all workers use. Each start takes six seconds of processor time."""
-RESTARTS: dict[Path, Callable[[signal.Signals], None]] = {}
+RESTARTS: dict[Path, Callable[..., None]] = {}
 """How to restart each server of `run_server`, by its log."""
 MOCK_KAFKA = """
 import sys, time
@@ -74,9 +74,10 @@ def run_server(command: list[str], log: Path, *, is_ready: Callable[[], bool]) -
     """Run a server until the block ends."""
     process = start_server(command, log, is_ready=is_ready)
 
-    def restart(by: signal.Signals) -> None:
+    def restart(by: signal.Signals, meanwhile: Callable[[], None] = lambda: None) -> None:
         nonlocal process
         stop(process, by=by)
+        meanwhile()
         log.write_text("")
         process = start_server(command, log, is_ready=is_ready)
 
@@ -183,13 +184,14 @@ class RabbitMQ:
         while make_port_check(self.port)():
             time.sleep(0.01)
 
-    def restart(self, by: signal.Signals) -> None:
+    def restart(self, by: signal.Signals, meanwhile: Callable[[], None] = lambda: None) -> None:
         assert self.process
         if by == signal.SIGKILL:
             self.kill()
         else:
             self.process.send_signal(by)
             self.process.wait(60)
+        meanwhile()
         self.start()
 
     def stop(self) -> None:

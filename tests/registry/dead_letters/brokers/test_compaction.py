@@ -6,10 +6,10 @@ from uuid import uuid4
 import confluent_kafka.admin
 import pytest
 
-from registry.brokers import QueueAddress, connect
+from registry.brokers import QueueAddress, connect, kafka
 from registry.dead_letters import edits
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.redrives import compaction, sending
+from registry.dead_letters.redrives import sending
 from registry.dead_letters.redrives.holds import Hold
 from registry.models import Environment
 from registry.services.authoring import integrations
@@ -94,7 +94,7 @@ def test_only_the_latest_record_of_a_key_is_sent_again(source, server, oncall):
 
 
 def test_a_topic_that_is_too_long_to_read_only_gets_a_new_event(source, server, oncall, monkeypatch):
-    monkeypatch.setattr(compaction, "MAX_SEARCH_S", 0)
+    monkeypatch.setattr(kafka, "MAX_SEARCH_S", 0)
     changed = source.letters.order_by("pk")[1]
     headers = [("x-registry-topic", source.topic)]
     edits.edit(changed, body="3", headers=headers, reason="The price of today", is_new_event=True, by=oncall)

@@ -4,6 +4,7 @@ record.
 
 import subprocess
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
@@ -11,7 +12,8 @@ import confluent_kafka.admin
 import pytest
 from confluent_kafka import Producer
 
-from registry.brokers import ELSEWHERE, Broker, OutgoingMessage, QueueAddress, SendStatus, connect, kafka
+from registry.brokers import ATTEMPT, ELSEWHERE, Broker, OutgoingMessage, QueueAddress, SendStatus, connect, kafka
+from registry.brokers.receipts import Evidence, SentMessage
 from registry.dead_letters import failure_headers
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, wait_until
@@ -88,7 +90,25 @@ def test_a_topic_says_whether_it_is_compacted(itself: tuple[str, str], policy: s
     client.create_topics([admin.NewTopic(place.name, 1, config={"cleanup.policy": policy})])[place.name].result(30)
     wait_until(lambda: client.list_topics(timeout=10).topics.get(place.name) is not None)
     broker = connect("kafka", place)
-    assert broker.is_compacted() == (policy != "delete")
+    assert broker.assess_replacement().answer == ("no" if policy == "delete" else "yes")
+    broker.close()
+
+
+@pytest.mark.long("brokers")
+def test_a_user_who_may_only_write_is_told_nothing_reassuring(itself: tuple[str, str]) -> None:
+    server, guarded = itself
+    KafkaWorld(server).put(QueueAddress(server, "written"), (b"1", (), None, ""))
+    admin: Any = confluent_kafka.admin
+    client = admin.AdminClient({"bootstrap.servers": server, "log_level": 0})
+    resource = (admin.ResourceType.TOPIC, "written", admin.ResourcePatternType.LITERAL)
+    granted = admin.AclBinding(*resource, "User:reader", "*", admin.AclOperation.WRITE, admin.AclPermissionType.ALLOW)
+    client.create_acls([granted])[granted].result(10)
+    broker = kafka.Kafka(QueueAddress(guarded, "written"))
+    message = OutgoingMessage(b"2", ((ATTEMPT, "7"),))
+    sent = SentMessage(broker.send(message).position, datetime.now(UTC), "7")
+    assert (broker.assess_removal(message).answer, broker.assess_replacement().answer) == ("unknown", "unknown")
+    assert "may not read written" in broker.explain_missing_receipts()
+    assert [receipt.evidence for _, receipt in broker.confirm_passed([sent])] == [Evidence.UNTRACEABLE]
     broker.close()
 
 

@@ -13,6 +13,7 @@ from botocore.stub import Stubber
 from confluent_kafka import Consumer, TopicPartition
 
 from registry.brokers import (
+    ATTEMPT,
     Broker,
     BrokerBusy,
     OutgoingMessage,
@@ -41,11 +42,11 @@ Urls = dict[object, str]
 
 
 def send_three(client: Broker) -> list[str]:
-    return [client.send(OutgoingMessage(body, key=b"order-1")).position for body in (b"1", b"2", b"3")]
+    return [client.send(OutgoingMessage(body, ((ATTEMPT, "7"),), b"order-1")).position for body in (b"1", b"2", b"3")]
 
 
 def ask(client: Broker, group: str = "", position: str = "") -> Evidence:
-    return client.fetch_receipts(group, [SentMessage(position, datetime.now(UTC))])[0].evidence
+    return client.fetch_receipts(group, [SentMessage(position, datetime.now(UTC), "7")])[0].evidence
 
 
 def assert_read_back(client: Broker, positions: list[str]) -> None:
@@ -108,6 +109,7 @@ def test_kafka_record_is_read_when_the_group_has_committed_it(kafka_url: str) ->
             consumer.commit(offsets=[TopicPartition(place.name, 0, 2)], asynchronous=False)
             assert client.list_unread(GROUP, {*positions, ""}) == {"0/2", "0/3", ""}
             assert_read_back(client, ["0/0", *positions])
+            assert ask(client, GROUP, "0/1") is Evidence.TAKEN
             assert ask(client, GROUP, "0/0") is Evidence.GONE, "It isn't the registry's record."
 
 

@@ -90,8 +90,8 @@ def test_the_brokers_own_id_is_sent_again_beside_that_of_the_event(create_source
 def test_the_upgrade_only_replaces_ids_that_no_consumer_has_seen(create_source, ops_on_call):
     source = create_source()
 
-    def create(name, **columns):
-        return letters.create_letter(source, headers=(("message_id", f"evt-{name}"),), **{"wire_id": "reg:1"} | columns)
+    def create(name, wire_id="reg:1", **columns):
+        return letters.create_letter(source, headers=(("message_id", f"evt-{name}"),), wire_id=wire_id, **columns)
 
     create("unsent")
     letters.create_redrive_attempt(create("sent"), by=ops_on_call)

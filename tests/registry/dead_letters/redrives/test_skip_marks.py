@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from registry.brokers import BrokerError, redis_streams
+from registry.brokers import redis_streams
+from registry.brokers.hazards import Answer, Hazard
 from registry.dead_letters import edits
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetter, Environment, IndexedTopic
@@ -86,14 +87,11 @@ def test_no_mark_on_a_queue(create_letter, read_mark):
     assert read_mark(create_letter()) is None
 
 
-def refuse(_):
-    raise BrokerError("This user may not describe the topic.")
-
-
 @pytest.mark.long("dead_letters")
-@pytest.mark.parametrize("is_compacted", [lambda _: True, refuse])
-def test_no_mark_on_a_topic_that_may_be_compacted(create_letter, read_mark, monkeypatch, is_compacted):
-    monkeypatch.setattr(redis_streams.RedisStreams, "is_compacted", is_compacted)
+@pytest.mark.parametrize("answer", [Answer.YES, Answer.UNKNOWN])
+def test_no_mark_on_a_topic_that_may_be_compacted(create_letter, read_mark, monkeypatch, answer):
+    monkeypatch.setattr(redis_streams.RedisStreams, "assess_replacement", lambda _: Hazard(answer))
+    monkeypatch.setattr(redis_streams.RedisStreams, "has_newer_value", lambda *_: False)
     assert read_mark(create_letter()) is None
 
 
