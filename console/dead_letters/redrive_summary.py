@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from registry.dead_letters.content.excerpts import load_excerpts
+from registry.dead_letters.content.excerpts import load_sent_excerpts
 from registry.models import RedriveItem, RedriveJob
 from registry.support.shortening import shorten
 
@@ -32,7 +32,7 @@ def build(job: RedriveJob, *, may_read: bool) -> Summary:
     for item in sample:
         items_by_cause.setdefault(item.letter.group_id, []).append(item)
     causes = shorten(sorted(items_by_cause.values(), key=len, reverse=True), MAX_ERRORS, "errors")
-    excerpts = load_excerpts(job.source, [items[0].letter for items in causes]) if may_read else {}
+    excerpts = load_sent_excerpts(job.source, [items[0] for items in causes]) if may_read else {}
     errors = []
     for items in causes:
         first = items[0]

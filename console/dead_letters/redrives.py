@@ -22,7 +22,7 @@ from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import edits
-from registry.dead_letters.content.excerpts import load_excerpts
+from registry.dead_letters.content.excerpts import load_sent_excerpts
 from registry.dead_letters.redrives import jobs, results, waves
 from registry.models import (
     PayloadEdit,
@@ -157,7 +157,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "may_act": any(allowed.values()),
         "may_settle": may_redrive,
         "may_read": may_read,
-        "excerpts": load_excerpts(job.source, [item.letter for item in page.rows]) if may_read else {},
+        "excerpts": load_sent_excerpts(job.source, page.rows) if may_read else {},
         "note_label": _get_note_label(allowed),
         "how": SETTLE_LABEL,
         "seconds": shorten(jobs.select_approvers(job), MAX_NAMES, "approvers") if awaits_approval else [],

@@ -62,3 +62,11 @@ def test_the_approver_sees_a_new_id_that_an_earlier_edit_gave(source, letter, le
     for page in (text(dialog), read_page(zoe, "redrive", RedriveJob.objects.get().pk)):
         assert DOUBLED in page and "processes the event twice" in page and "New ID" in page
         assert SKIPPED not in page
+
+
+def test_the_list_of_a_redrive_shows_the_body_that_is_sent(letter, source, lead):
+    edit(letter, lead)
+    send(lead, open_dialog(lead, source, letters=letter.pk))
+    background.drive_redrives()
+    page = text(sign_in(lead).get(reverse("redrive", args=[RedriveJob.objects.get().pk]), {"show": "edited"}))
+    assert '"extra": 7' in page and '"extra": 0' not in page
