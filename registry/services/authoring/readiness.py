@@ -34,14 +34,14 @@ def assess(draft: Revision) -> Readiness:
 
 def load_last_justifications(integration: Integration, record: DesignRecord, findings: list[Finding]) -> dict[str, str]:
     """Return the justifications that the warnings of this record had in the last review, also before a rename."""
-    last_review = integration.reviews.order_by("-submitted_at", "-id").only("justifications", "state").first()
+    last_review = integration.reviews.order_by("-submitted_at", "-id").only("justifications").first()
     if last_review is None:
         return {}
     last_texts = last_review.justifications
     warnings = [finding for finding in findings if finding.severity == Severity.WARNING]
-    if last_review.state == Review.State.APPROVED:
-        # The file has changed since, so this may be another key.
-        warnings = [warning for warning in warnings if warning.code not in (ATTACHMENT_RULE, DESCRIPTION_RULE)]
+    other_warnings = [warning for warning in warnings if warning.code not in (ATTACHMENT_RULE, DESCRIPTION_RULE)]
+    if other_warnings != warnings and not _has_same_files(integration, record, last_review):
+        warnings = other_warnings
     justifications = {warning.key: last_texts[warning.key] for warning in warnings if warning.key in last_texts}
     unjustified = [warning for warning in warnings if warning.key not in justifications]
     # A key names the warning's place, so a rename leaves both a warning and a justification over.
@@ -52,3 +52,12 @@ def load_last_justifications(integration: Integration, record: DesignRecord, fin
             if last_key in last_texts:
                 justifications[warning.key] = last_texts[last_key]
     return justifications
+
+
+def _has_same_files(integration: Integration, record: DesignRecord, review: Review) -> bool:
+    """A justification of a key only holds for the files that this review had. Another file may have another key."""
+    reviewed_digests = {attachment.sha256 for attachment in review.record.attachments}
+    if any(attachment.sha256 not in reviewed_digests for attachment in record.attachments):
+        return False
+    is_approved = review.state == Review.State.APPROVED
+    return not is_approved and not integration.descriptions.filter(saved_at__gt=review.submitted_at).exists()

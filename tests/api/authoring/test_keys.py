@@ -13,6 +13,7 @@ from registry.design.rules import check
 from registry.formats.importers.reading import archives
 from registry.models import Integration, Review
 from registry.services.authoring import attachments, readiness, revisions
+from registry.services.review import reviews
 from tests import sample_data
 from tests.change_sets.steps import submit_alone
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
@@ -222,3 +223,16 @@ def test_only_a_new_or_changed_attachment_is_asked_about(draft, ann, sign):
     assert list_attachment_warnings(approved) == list_attachment_warnings(draft) == []
     attachments.attach(draft, {"settings.txt": second_key.encode()}, by=ann)
     assert [finding.code for finding in readiness.assess(load_newest()).open_findings] == ["secret-in-attachment"]
+
+
+@pytest.mark.long("authoring")
+def test_a_justification_only_holds_for_the_file_that_it_was_written_for(draft, ann):
+    def list_open_codes():
+        return [finding.code for finding in readiness.assess(load_newest()).open_findings]
+
+    first_key, second_key, *_ = make_keys()
+    attachments.attach(draft, {"guide.md": first_key.encode()}, by=ann)
+    reviews.withdraw(submit_alone(load_newest(), ann), by=ann, reason="Not yet.")
+    assert list_open_codes() == []
+    attachments.attach(load_newest(), {"guide.md": second_key.encode()}, by=ann)
+    assert list_open_codes() == ["secret-in-attachment"]
