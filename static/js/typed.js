@@ -23,14 +23,16 @@ const isKept = (form) => Boolean(user && form?.matches("[method=post i]:not([dat
 const getFieldKey = (field) => (isChoice(field) ? `${field.name}=${field.value}` : field.name);
 
 // A form names its subject in `data-about`. Otherwise the subject is in its address, and forms with the same address are
-// told apart by the ID of their first field, or by their hidden fields.
+// told apart by the ID of their first field, or by their hidden fields. If the same address leads to one subject after
+// another, such as the rounds of a review, an element around the forms names it in `data-forms-about`.
 function getFormKey(form) {
   const address = new URL(form.getAttribute("action") ?? "", location.href);
   if (form.dataset.about !== undefined) return `${address.pathname} ${form.dataset.about}`;
   address.searchParams.sort();
   const hiddenFields = [...form.querySelectorAll("[type=hidden]:not([name=csrfmiddlewaretoken])")];
   const formName = listFields(form)[0]?.id || hiddenFields.map((field) => field.value).join();
-  return `${address.pathname}${address.search} ${formName}`;
+  const subject = form.closest("[data-forms-about]")?.dataset.formsAbout ?? "";
+  return `${address.pathname}${address.search} ${formName} ${subject}`;
 }
 
 function getValue(field) {

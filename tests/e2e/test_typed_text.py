@@ -3,7 +3,9 @@
 import pytest
 from playwright.sync_api import expect
 
-from registry.models import Comment, Review
+from registry.models import Comment, Review, Revision
+from registry.services.review import reviews
+from tests.change_sets.steps import submit_alone
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 REVIEW = "/integrations/payment-status-live/review/"
@@ -105,3 +107,15 @@ def test_unsent_text_stays_with_the_query_of_its_form(visit):
     for query, name in (("a=2&b=2", ""), ("b=2&a=1", "Work laptop")):
         page.goto(f"/account/security/passkeys/new/?{query}")
         expect(page.get_by_label("Name", exact=True)).to_have_value(name)
+
+
+def test_unsent_text_stays_with_its_round_of_review(visit):
+    page = visit("cora")
+    page.goto(REVIEW)
+    page.get_by_text("Request changes…").click()
+    page.get_by_label("What needs to change").fill("Almost there")
+    review = Review.objects.open().get(integration__slug="payment-status-live")
+    reviews.withdraw(review, by=review.submitted_by, reason="Not yet.")
+    submit_alone(Revision.objects.get(pk=review.revision_id), review.submitted_by)
+    page.reload()
+    expect(page.get_by_label("What needs to change")).to_have_value("")
