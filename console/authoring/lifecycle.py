@@ -10,6 +10,7 @@ from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console.current_user import get_user
+from console.error_pages import get_status
 from console.forms import edit_pages
 from console.forms.action_forms import ActionForm, ReasonForm, TextField
 from console.forms.form_pages import FormData
@@ -21,8 +22,8 @@ from registry.models.authoring.integration_columns import select_links
 from registry.models.live_periods import is_live, select_environment_names
 from registry.services import locks
 from registry.services.authoring import lifecycle, review_dates
-from registry.services.gates.retirement_checks import describe_retirement_endings
-from registry.support.errors import Invalid
+from registry.services.live import retiring
+from registry.support.errors import Conflict, DomainError, Invalid
 
 TEMPLATE = "console/authoring/lifecycle.html"
 
@@ -41,6 +42,10 @@ class DeprecationForm(forms.Form):
         " that day.",
         widget=forms.TextInput({"type": "date"}),
     )
+
+
+class RetirementForm(ReasonForm):
+    seen = TextField()
 
 
 class ConfirmationForm(ActionForm):
@@ -83,9 +88,10 @@ def retire(request: PageRequest, slug: str) -> HttpResponse:
     integration = _get_changeable(request, slug)
     if request.method != "POST":
         return _render_retirement(request, integration)
+    typed = RetirementForm.read(request)
     try:
-        updated = lifecycle.retire(integration, by=by, reason=ReasonForm.read(request)["reason"])
-    except Invalid as error:
+        updated = lifecycle.retire(integration, by=by, reason=typed["reason"], seen_endings=typed["seen"])
+    except (Invalid, Conflict) as error:
         return _render_retirement(request, integration, error)
     if updated.state == Integration.State.RETIRED:
         messages.success(request, f"{updated.name} is retired.")
@@ -97,7 +103,12 @@ def retire(request: PageRequest, slug: str) -> HttpResponse:
 @require_POST
 def agree_to_retire(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
-    lifecycle.agree_to_retire(integration, by=get_user(request))
+    try:
+        lifecycle.agree_to_retire(integration, by=get_user(request), seen_endings=RetirementForm.read(request)["seen"])
+    except Conflict as error:
+        if subject.find(slug).retirement_requested_at is None:
+            raise
+        return _render_retirement(request, integration, error)
     messages.success(request, f"{integration.name} is retired.")
     return redirect("integration", slug)
 
@@ -151,19 +162,24 @@ def _select_live_versions(integration: Integration) -> Any:
     return versions.annotate(links=select_links("pk"), live_in=select_environment_names("pk"))
 
 
-def _render_retirement(request: PageRequest, integration: Integration, problem: Invalid | None = None) -> HttpResponse:
-    context = _build_context(request, integration, "retire") | ReasonForm.read(request) | {"problem": problem}
-    return render(request, TEMPLATE, context, status=400 if problem else 200)
+def _render_retirement(
+    request: PageRequest, integration: Integration, refusal: DomainError | None = None
+) -> HttpResponse:
+    context = _build_context(request, integration, "retire") | ReasonForm.read(request)
+    context["problem" if isinstance(refusal, Invalid) else "conflict"] = refusal
+    return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
 
 
 def _build_context(request: PageRequest, integration: Integration, action: str) -> dict[str, Any]:
     by = get_user(request)
+    endings = retiring.describe_endings(integration) if action == "retire" else []
     return {
         "integration": integration,
         "act": action,
         "live_versions": _select_live_versions(integration),
         "uses": lifecycle.list_uses(integration),
-        "endings": describe_retirement_endings(integration) if action == "retire" else [],
+        "endings": endings,
+        "seen": retiring.hash_endings(endings),
         "is_requested": action == "retire" and integration.retirement_requested_at is not None,
         "may_agree": permissions.may_agree_to_retire(by, integration),
         "is_own": by.pk == integration.retirement_requested_by_id,

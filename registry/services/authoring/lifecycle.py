@@ -14,7 +14,7 @@ from registry.models import InstanceReport, Integration, Person
 from registry.services import compared_contracts, locks
 from registry.services.audit import events
 from registry.services.authoring import review_dates
-from registry.services.live import checked_versions, schedules
+from registry.services.live import checked_versions, retiring, schedules
 from registry.services.notifications import integration_notices
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -107,16 +107,25 @@ def _schedule_end_reminder(integration: Integration, today: date) -> None:
     integration.save(update_fields=("ends_on", "next_end_reminder_on"))
 
 
+def _require_seen_endings(integration: Integration, seen_endings: str | None) -> None:
+    if seen_endings is not None and seen_endings != retiring.hash_endings(retiring.describe_endings(integration)):
+        raise Conflict(
+            "Nothing was retired, because the work that is under way has changed.", "Read it, and then decide again."
+        )
+
+
 @transaction.atomic
-def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
+def retire(integration: Integration, *, by: Person, reason: str, seen_endings: str | None = None) -> Integration:
     """Retire an integration: its record is kept, but can't be changed.
 
-    For a critical integration this is only a request, which an approver has to confirm.
+    For a critical integration this is only a request, which an approver has to confirm. `seen_endings` is the hash of
+    what the user was shown to be under way.
     """
     locked_integration = _lock_for_state_change(integration, by=by)
     reason = clean_text("reason", reason, max_length=MAX_REASON_LENGTH)
     if locked_integration.state == Integration.State.RETIRED:
         raise Conflict(f"{locked_integration.name} is retired already.")
+    _require_seen_endings(locked_integration, seen_endings)
     if not needs_second_person(locked_integration, by=by):
         _clear_request(locked_integration)
         _retire(locked_integration, reason, by=by, is_alone=_is_critical(locked_integration))
@@ -133,10 +142,11 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
 
 
 @transaction.atomic
-def agree_to_retire(integration: Integration, *, by: Person) -> Integration:
+def agree_to_retire(integration: Integration, *, by: Person, seen_endings: str | None = None) -> Integration:
     """Retire an integration, as requested by another user."""
     locked_integration = _lock_with_request(integration)
     permissions.require_retirement_approver(by, locked_integration)
+    _require_seen_endings(locked_integration, seen_endings)
     requested_by = locked_integration.retirement_requested_by
     reason = locked_integration.retirement_reason
     assert requested_by is not None

@@ -13,14 +13,12 @@ from registry.models import (
     Integration,
     Observation,
     Review,
-    Revision,
 )
 from registry.models.monitoring import measurements
 from registry.models.monitoring.observations import DETOUR
 from registry.services.gates.checks import Check, check_requirement
-from registry.services.live.plans import notes, obstacles
-from registry.services.live.plans.loading import load_state
-from registry.services.live.plans.planning import plan_retirement
+from registry.services.live import retiring
+from registry.services.live.plans import obstacles
 from registry.services.monitoring import queue_states
 from registry.services.monitoring.queue_counts import QUEUE
 
@@ -48,23 +46,7 @@ def list_retirement_warnings(integration: Integration) -> list[str]:
         "revision__major", "revision__minor", "system_slug", "live_in"
     )
     warnings = [f"{major}.{minor} is live for {system} in {', '.join(names)}." for major, minor, system, names in rows]
-    return warnings + describe_retirement_endings(integration)
-
-
-def describe_retirement_endings(integration: Integration) -> list[str]:
-    """Say what is under way, and what becomes of it."""
-    state = load_state(integration)
-    sentences = [notes.describe_ending(ending).headline for ending in plan_retirement(state)]
-    for current in state.environments.values():
-        if override := current.override:
-            sentences.append(
-                f"{override.begun_by.name}’s override in {current.environment.name} runs on until "
-                f"{override.expires_at:%d %B, %H:%M} UTC: “{override.reason}”"
-            )
-    draft = integration.current
-    if draft and draft.state == Revision.State.DRAFT:
-        sentences.append(f"The draft {draft.version} stays in the history, and can never be approved.")
-    return sentences
+    return warnings + retiring.describe_endings(integration)
 
 
 def _check_observed_use(integration: Integration) -> list[Check]:

@@ -6,7 +6,7 @@ from registry.models import Person
 from registry.services.accounts import tokens
 from registry.services.authoring import lifecycle, revisions
 from registry.services.live import overrides
-from tests.console.browsing import sign_in, text
+from tests.console.browsing import form, sign_in, text
 from tests.reporting import SLUG, send_report
 
 pytestmark = pytest.mark.quick
@@ -61,11 +61,13 @@ def test_retiring_names_the_draft_and_the_override_and_then_shows_what_was_signe
     overrides.begin(approved, catalog.environments["production"], patch=patch, reason="Drill", by=oncall)
     assert "End override in Production" in text(sign_in(oncall).get(f"{OVERVIEW}live/"))
     browser = sign_in(ann)
-    question = text(browser.get(f"{OVERVIEW}retire/"))
+    stale_answer = browser.post(f"{OVERVIEW}retire/", {"reason": REASON, "seen": ""})
+    question = text(stale_answer)
+    assert (stale_answer.status_code, "Nothing was retired" in question) == (409, True)
     assert "The draft 1.1 stays in the history" in question
     assert f"{oncall.name}’s override in Production runs on until" in question
 
-    lifecycle.retire(approved, by=ann, reason=REASON)
+    assert browser.post(f"{OVERVIEW}retire/", form(stale_answer)).status_code == 302
     design = text(browser.get(f"{OVERVIEW}design/"))
     assert ("Never signed." in design, "1.1 draft" in design) == (False, False)
     assert "Never signed." in text(browser.get(f"{OVERVIEW}design/?revision=1.1"))
