@@ -109,7 +109,7 @@ def _describe_spring(operation: str, *path_names: str) -> Callable[[Any], Any]:
             **NOT_MODIFIED,
             **_describe_protocol_errors(401, 403, 404),
         },
-        parameters=[*map(_path_parameter, path_names), IF_NONE_MATCH, ETAG],
+        parameters=[*map(_path_parameter, path_names), IF_NONE_MATCH, ETAG, RETIRED],
         operation_id=operation,
         tags=["spring cloud config"],
     )
@@ -125,7 +125,7 @@ def _describe_spring_file(operation: str, *path_names: str) -> Callable[[Any], A
             **NOT_MODIFIED,
             **_describe_protocol_errors(401, 403, 404),
         },
-        parameters=[*map(_path_parameter, path_names), extension, IF_NONE_MATCH, ETAG],
+        parameters=[*map(_path_parameter, path_names), extension, IF_NONE_MATCH, ETAG, RETIRED],
         operation_id=operation,
         tags=["spring cloud config"],
     )
@@ -138,6 +138,7 @@ def _describe_discovery(kind: str) -> Callable[[Any], Any]:
         "the token as Bearer, or as `registry_token` in the node's metadata.",
         request=live_shapes.DiscoveryAsked,
         responses={200: live_shapes.Discovered, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
+        parameters=[RETIRED],
         operation_id=f"discover_{kind}",
         tags=["envoy"],
     )
@@ -202,14 +203,14 @@ DIALECT_FILE = extend_schema(
         **NOT_MODIFIED,
         **ERROR_RESPONSES,
     },
-    parameters=[SLUG, DIALECT, CONTRACT, NAMES, IF_NONE_MATCH, ETAG, LINK],
+    parameters=[SLUG, DIALECT, CONTRACT, NAMES, IF_NONE_MATCH, ETAG, LINK, RETIRED],
     operation_id="read_settings_as",
     tags=["settings"],
 )
 LOSSES = extend_schema(
     description="List the differences between the settings and what the library does.",
     responses={200: live_shapes.DialectLosses, **NOT_MODIFIED, **ERROR_RESPONSES},
-    parameters=[SLUG, DIALECT, CONTRACT, NAMES, IF_NONE_MATCH, ETAG],
+    parameters=[SLUG, DIALECT, CONTRACT, NAMES, IF_NONE_MATCH, ETAG, RETIRED],
     operation_id="read_losses",
     tags=["settings"],
 )
@@ -218,7 +219,7 @@ FLAG = extend_schema(
     "X-API-Key.",
     request=live_shapes.EvaluationAsked,
     responses={200: live_shapes.Evaluation, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403, 404)},
-    parameters=[_path_parameter("key"), IF_NONE_MATCH, ETAG],
+    parameters=[_path_parameter("key"), IF_NONE_MATCH, ETAG, RETIRED],
     operation_id="evaluate_flag",
     tags=["openfeature"],
 )
@@ -226,7 +227,7 @@ FLAGS = extend_schema(
     description="Evaluate all settings of the token's system with OpenFeature's remote evaluation protocol.",
     request=live_shapes.EvaluationAsked,
     responses={200: live_shapes.Evaluations, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
-    parameters=[IF_NONE_MATCH, ETAG],
+    parameters=[IF_NONE_MATCH, ETAG, RETIRED],
     operation_id="evaluate_flags",
     tags=["openfeature"],
 )

@@ -53,7 +53,7 @@ class SingleEvaluation(Evaluation):
                 )
                 if flag_value is not None:
                     body = protocol_clients.dump_json(build_flag(key, flag_value, release, settings))
-                    return respond(request, self.grant, body)
+                    return respond(request, self.grant.limit_to(release), body)
         return build_error_response(404, "No such setting is served to this token.", code="FLAG_NOT_FOUND", key=key)
 
 

@@ -82,11 +82,12 @@ def respond(
     tag: str = "",
     headers: Mapping[str, str] | None = None,
 ) -> HttpResponse:
-    """Return the body with its ETag, or 304 if the client has it. The use of the token is recorded after
-    the response.
+    """Return the body with its ETag, or 304 if the client has it. The grant has the releases that the body is about.
+
+    The use of the token is recorded after the response.
     """
     tag = tag or wire.compute_document_etag(grant.newest_number, body)
-    response_headers = {**wire.build_headers(tag), **(headers or {})}
+    response_headers = {**wire.build_headers(tag, retired=grant.retired), **(headers or {})}
     if is_unchanged(request.headers.get("If-None-Match"), tag):
         return signed_settings.respond_not_modified(grant, response_headers)
     return signed_settings.full_response(request, grant, body, content_type, response_headers)

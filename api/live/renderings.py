@@ -91,4 +91,4 @@ def _resolve(
         only_contract=contract,
         neighbours=(protocol_clients.parse_settings(other) for other in grant.releases if other is not release),
     )
-    return grant, release, selected_dialect, rendering
+    return grant.limit_to(release), release, selected_dialect, rendering

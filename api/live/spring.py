@@ -75,7 +75,7 @@ def _handle(
         return _error_response(request, error.status, error.detail, challenge)
     for names in candidate_names:
         if sources := _find_sources(grant, names):
-            return build_response(request, grant, sources)
+            return build_response(request, grant.limit_to(*(source.release for source in sources)), sources)
     return _error_response(request, 404, "This token can't read settings under this name.", {})
 
 

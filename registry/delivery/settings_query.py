@@ -1,6 +1,6 @@
 """Reads the settings that a token may access, with one statement. Uses SQL without the Django models."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from django.db import DatabaseError, connection
@@ -88,6 +88,9 @@ class Grant:
     @property
     def retired(self) -> list[str]:
         return [release.integration for release in self.releases if release.is_retired]
+
+    def limit_to(self, *releases: ServedRelease) -> Grant:
+        return replace(self, releases=releases)
 
 
 def load_grant(digest: str, integration: str) -> Grant | None:
