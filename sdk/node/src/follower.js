@@ -157,6 +157,8 @@ class Follower {
       } catch {
         this.#applyStored(stored);
       }
+      // A bootstrap file doesn't follow releases, so its override may have been ended long before its time.
+      if (!fingerprint) this.override.setAside();
     } catch (error) {
       this.integration.warn(`the settings in ${folder} are not used: ${describe(error)}`);
     }
@@ -165,6 +167,7 @@ class Follower {
   /** @param {StoredRelease} stored */
   #applyStored(stored) {
     this.#apply(stored, this.#options.publicKeys ? this.#keys.get(stored.keyId) : stored.key);
+    this.override.resume();
     this.override.noteCutOff(stored.clockOffsetMs);
   }
 

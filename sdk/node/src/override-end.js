@@ -33,10 +33,23 @@ class OverrideWatch {
     this.#hasEnded = false;
   }
 
+  /** Uses the signed values until the registry or the cache has the same release. */
+  setAside() {
+    if (!this.#release?.overrideEnd || this.#hasEnded) return;
+    this.#hasEnded = true;
+    const { settings, overrideEnd } = this.#release;
+    this.#integration.apply({ ...settings, contracts: new Map([...settings.contracts, ...overrideEnd.contracts]) });
+  }
+
+  resume() {
+    if (this.#hasEnded && this.#release) this.#integration.apply(this.#release.settings);
+    this.#hasEnded = false;
+  }
+
   /** The registry serves the release, so its override applies. @param {number | undefined} clockOffsetMs */
   confirm(clockOffsetMs) {
-    if (this.#hasEnded && this.#release) this.#integration.apply(this.#release.settings);
-    this.#isCutOff = this.#hasEnded = false;
+    this.resume();
+    this.#isCutOff = false;
     this.#estimateEnd(clockOffsetMs);
     if (this.#clock() < this.#endsAt) this.#check();
   }
@@ -63,10 +76,8 @@ class OverrideWatch {
     if (remainingMs > 0) return this.schedule.runWithin(Math.min(remainingMs, LONGEST_WAIT_MS));
     // Only a request shows whether the registry is still there.
     if (!this.#isCutOff) return this.#askRegistry();
-    this.#hasEnded = true;
-    const { settings, overrideEnd } = this.#release;
     this.#integration.warn("the override has expired, and ends without word from the registry");
-    this.#integration.apply({ ...settings, contracts: new Map([...settings.contracts, ...overrideEnd.contracts]) });
+    this.setAside();
   }
 }
 

@@ -1,5 +1,6 @@
 """`python -m integration_registry pull` writes the files with which a program can start."""
 
+import json
 import os
 import subprocess
 import sys
@@ -99,3 +100,18 @@ def test_pull_command_has_help() -> None:
     process = subprocess.run(command, env=os.environ | {"PYTHONPATH": str(source)}, capture_output=True, text=True)
     assert process.returncode == 0 and "REGISTRY_TOKEN" in process.stdout and "exit codes" in process.stdout
     assert "--token " not in process.stdout, "a token among the arguments is in the list of processes"
+
+
+def test_an_override_without_its_signed_values_only_fills_the_cache(
+    registry: Registry, pull: Pull, connect: Connect, tmp_path: Path
+) -> None:
+    registry.publish(1)
+    pull()
+    override = {"id": 7, "reason": "An outage", "expires_at": "2099-01-01T00:00:00+00:00"}
+    registry.serve(registry.signed(json.loads(registry.release(2).body) | {"override": override}))
+    code, _, err = pull()
+    assert code == 1 and "when the override has ended" in err
+    registry.stop()
+    for option, release in (("bootstrap_dir", 1), ("cache_dir", 2)):
+        held = connect(**{option: tmp_path / "boot"}).integration(INTEGRATION).held
+        assert held and held.settings.release == release

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from ..bench import LATE_S, PATIENCE_S, Bench, case, case_per_variant
-from ..registry import CONTRACT, merge
+from ..registry import CONTRACT, INTEGRATION, merge
 
 DAY_S = 86_400
 CUTS: dict[str, Callable[[Bench], object]] = {
@@ -156,4 +156,40 @@ def an_override_stays_if_what_follows_is_unusable(bench: Bench, variant: str) ->
     _start(bench)
     bench.registry.status = 503
     _skip(bench, 600)
+    assert _is_blocked(bench)
+
+
+def _write_bootstrap_file(bench: Bench) -> str:
+    """Return a folder with the served release."""
+    release = bench.registry.releases[INTEGRATION]
+    content = {"format": 1, "origin": bench.registry.url, "keys": bench.registry.keys, "body": release.body.decode()}
+    content |= {"etag": release.etag, "key_id": release.key_id, "signature": release.signature}
+    folder = bench.folder / "bootstrap"
+    folder.mkdir()
+    (folder / f"{INTEGRATION}.json").write_text(json.dumps(content))
+    return str(folder)
+
+
+@case("overrides", "files", "clock")
+def an_override_in_a_bootstrap_file_waits_for_the_registry(bench: Bench) -> None:
+    _block_calls(bench, left_s=1_800)
+    bench.registry.status = 503
+    bench.start(bootstrap_dir=_write_bootstrap_file(bench), clock=True, wait_s=PATIENCE_S)
+    assert bench.call().get("status") == 200, "the override may have been ended since the file was written"
+    bench.registry.status = None
+    _skip(bench, 70)
+    bench.wait_until(PATIENCE_S, lambda: _is_blocked(bench), "the confirmed override applies")
+    bench.registry.status = 503
+    _skip(bench, 70)
+    bench.wait_until(PATIENCE_S, lambda: bench.registry.asked[-1][2] == 503, "a failed request")
+    assert _is_blocked(bench), "it ended early"
+
+
+@case("overrides", "files")
+def a_bootstrap_file_does_not_end_the_override_in_the_cache(bench: Bench) -> None:
+    _block_calls(bench, left_s=1_800)
+    bench.start(wait_s=PATIENCE_S)
+    bench.harness.query("stop")
+    bench.registry.status = 503
+    bench.start(bootstrap_dir=_write_bootstrap_file(bench), wait_s=PATIENCE_S)
     assert _is_blocked(bench)

@@ -142,8 +142,12 @@ class Follower:
             log.warning("%s: the %s settings are not used: %s", self.integration, source, error.reason)
             return False
         self._in_use = stored
-        self._time_override(now, stored.clock_offset_s)
-        self._end_override_if_due(now)
+        if source == "bootstrap":
+            # The file doesn't follow releases, so its override may have been ended long before its time.
+            self._set_override_aside()
+        else:
+            self._time_override(now, stored.clock_offset_s)
+            self._end_override_if_due(now)
         return True
 
     def give_up(self, problem: str) -> None:
@@ -234,6 +238,14 @@ class Follower:
             if served.source == "server" and self.problem is None:
                 return
             log.warning("%s: the override has expired, and ends without word from the registry", self.integration)
+            self._set_override_aside()
+
+    def _set_override_aside(self) -> None:
+        """Use the signed values until the registry confirms the release."""
+        with self._switching:
+            served = self.held
+            if served is None or served.override_end is None:
+                return
             end, self._overridden = served.override_end, served
             stable = served.stable and end.apply_to(served.stable)
             self._switch(replace(served, settings=end.apply_to(served.settings), stable=stable))

@@ -16,6 +16,10 @@ READABLE = 0o644
 """Readable for all users, because a program often runs as another user than the image build. Settings contain no
 secrets.
 """
+WITHOUT_SIGNED_VALUES = (
+    "no file to start from is written, because the release has an override, and is too large for the signed values "
+    "beside it. Pull again when the override has ended"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,9 +66,11 @@ class Pull:
             accepted = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
         keys = {answer.key_id: self._keys.known[answer.key_id]}
         stored = StoredRelease(replace(answer, etag=accepted.etag or ""), keys, self._remote.origin)
-        self._store.replace(path, serialize(stored), READABLE)
         # An init container writes into the service's cache folder, where only the token's own file is read.
         self._store.replace(self._store.path(name, self._remote.token.fingerprint), serialize(stored), READABLE)
+        if accepted.settings.override and accepted.override_end is None:
+            return PullResult(name, problem=WITHOUT_SIGNED_VALUES)
+        self._store.replace(path, serialize(stored), READABLE)
         return PullResult(name, path, accepted.settings.release, accepted.settings.environment)
 
     def _with_retries[T](self, request: Callable[[], T]) -> T:

@@ -193,6 +193,8 @@ final class Follower {
     try {
       if (file != null && !Files.notExists(file)) {
         applyStored(StoredRelease.load(file));
+        // The file doesn't follow releases, so its override may have been ended long before its time.
+        overrideEnd.setAside();
       }
     } catch (IOException | IllegalArgumentException e) {
       warnOfUnusedFolder(options.bootstrapDir, e);
@@ -230,6 +232,7 @@ final class Follower {
   private void applyStored(StoredRelease stored) {
     String key = options.pinnedKeys == null ? stored.key() : keys.get(stored.release().keyId());
     apply(stored.release(), key, stored.clockOffset());
+    overrideEnd.resume(stored.clockOffset());
   }
 
   private void save() {

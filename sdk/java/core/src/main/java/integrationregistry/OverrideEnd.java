@@ -45,6 +45,19 @@ final class OverrideEnd {
     }
   }
 
+  /** Uses the signed values until the registry or the cache has the same release. */
+  synchronized void setAside() {
+    if (plan != null) {
+      integration.apply(plan.afterwards);
+    }
+  }
+
+  synchronized void resume(Duration clockOffset) {
+    if (integration.settings() != served) {
+      apply(served, plan, clockOffset);
+    }
+  }
+
   /** Notes that the registry serves the release in use. Its time is null if the answer had none. */
   synchronized void confirm(Instant registryTime) {
     isCutOff = false;
