@@ -135,9 +135,9 @@ class PlanStep(Shape):
     obstacles: list[str]
     """Why the file can't be applied."""
     note: str
-    """What happens to a draft that was edited in the registry or by someone else."""
-    has_edits: bool
-    """Whether the file has something that the registry hasn't saved. `pull` doesn't overwrite such a file."""
+    """What happens to a draft that was edited in the registry or by someone else, and to an edited name."""
+    unsaved: list[str] = Field(examples=[["record", "comments"]])
+    """The parts of the file that the registry hasn't saved. `pull` doesn't overwrite a file that has any."""
     findings: list[FileFinding]
     """The findings, by line."""
     difference: Difference | None

@@ -4,12 +4,17 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
+import yaml
+
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
+from registry.design.untrusted.yaml_text import LOADER
 
 from .reading.files import refuse
-from .reading.source import Source, read_source
+from .reading.source import Source, is_json, read_source, strip_comments
+
+_HEADING = re.compile(r"\A(?:[ \t]*(?:#.*)?\r?\n)*+")
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,6 +27,12 @@ class RecordFile:
     source: Source
     base: str = ""
     """The beginning of the content hash of the version that the file was pulled from."""
+    text: str = ""
+
+    def list_parts(self) -> list[str]:
+        """Return all that the file consists of, except the comments at its top, which `pull` keeps."""
+        parts = ["record", *(key for key in self.source.value if key not in DesignRecord.model_fields)]
+        return [*parts, "comments"] if _has_inner_comments(self.text) else parts
 
     def find_line(self, pointer: str) -> int:
         """Return the line of a field, or else of the closest part around it."""
@@ -49,7 +60,7 @@ def read_record(text: str) -> RecordFile:
         if not isinstance(reasons, dict) or not all(isinstance(reason, str) for reason in reasons.values()):
             fix = "Write the key of each warning, a colon, and the reason."
             raise InvalidRecord([Problem("justifications", "is not a mapping of texts", fix, ("justifications",))])
-        return RecordFile(documents.parse(document), name, reasons, source, base)
+        return RecordFile(documents.parse(document), name, reasons, source, base, text)
     except InvalidRecord as error:
         raise _add_lines(error, source) from None
 
@@ -62,6 +73,21 @@ def read_house_rules(text: str) -> list[house.HouseRule]:
     except InvalidRecord as error:
         first = _add_lines(error, source).problems[0]
         refuse(f"line {first.line}: {first.path}: {first.message}", first.fix)
+
+
+def _has_inner_comments(text: str) -> bool:
+    if is_json(text):
+        return "/" in text and strip_comments(text).count("/") < text.count("/")
+    content = _HEADING.sub("", text)
+    if "#" not in content:
+        return False
+    # A # that is in no key or value is in a comment.
+    tokens = yaml.scan(content, LOADER)
+    try:
+        in_tokens = sum(token.value.count("#") for token in tokens if isinstance(token, yaml.ScalarToken))
+    except yaml.YAMLError:
+        return True
+    return in_tokens < content.count("#")
 
 
 def _add_lines(error: InvalidRecord, source: Source) -> InvalidRecord:

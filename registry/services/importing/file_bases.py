@@ -39,13 +39,41 @@ def describe_undone_changes(integration: Integration, file: RecordFile, *, by: P
     )
 
 
-def is_saved(integration: Integration, file: RecordFile, *, by: Person) -> bool:
+def list_unsaved_parts(integration: Integration, file: RecordFile, *, by: Person) -> list[str]:
+    """Return the parts of the file that overwriting it would lose. A part is only safe if the registry has it."""
+    saved = {
+        "record": _is_record_saved(integration, file, by=by),
+        "name": _is_known_name(integration, file.name),
+        "justifications": _are_justifications_saved(integration, file.justifications),
+        "base": True,
+    }
+    return [part for part in file.list_parts() if not saved.get(part)]
+
+
+def _is_known_name(integration: Integration, name: str) -> bool:
+    """A file that was pulled before a rename has the earlier name."""
+    if name in ("", integration.name):
+        return True
+    renames = Event.objects.filter(chain=integration.slug, kind="integration.renamed")
+    return any(event.details["before"]["name"] == name for event in renames)
+
+
+def _are_justifications_saved(integration: Integration, justifications: dict[str, str]) -> bool:
+    unsaved = {(key, text.strip()) for key, text in justifications.items()}
+    if unsaved:
+        for submitted in integration.reviews.values_list("justifications", flat=True):
+            unsaved -= submitted.items()
+    return not unsaved
+
+
+def _is_record_saved(integration: Integration, file: RecordFile, *, by: Person) -> bool:
     """Whether the file's record is the one that was pulled, or one that was saved since.
 
     The record of an earlier version is an edit too: someone is about to go back to it.
     """
     content_hash = documents.hash_content(file.record)
-    if content_hash[:BASE_LENGTH] == file.base:
+    is_newest = integration.current is not None and integration.current.content_hash == content_hash
+    if is_newest or content_hash[:BASE_LENGTH] == file.base:
         return True
     known_version = _find_known_version(integration, file.base, by=by) if file.base else None
     since = known_version.created_at if known_version else integration.created_at

@@ -70,9 +70,9 @@ class Step:
     justifications: dict[str, str] = field(default_factory=dict)
     obstacles: list[str] = field(default_factory=list)
     note: str = ""
-    """What happens to a draft with edits that didn't come from the user's files."""
-    has_edits: bool = True
-    """Whether the file has something that the registry hasn't saved, and that overwriting it would lose."""
+    """What happens to a draft with edits that didn't come from the user's files, and to an edited name."""
+    unsaved: list[str] = field(default_factory=lambda: ["record"])
+    """The parts of the file that overwriting it would lose."""
     has_descriptions: bool = False
     changed_descriptions: list[importers.Description] = field(default_factory=list)
     since_newest: verdicts.Verdict = field(default_factory=verdicts.Verdict)
@@ -122,6 +122,8 @@ def read_steps(request: PlanRequest, *, by: Person) -> list[Step]:
         else:
             _compare(step, step.file.record, request)
             _decide(step, step.file, request, by=by)
+            if "name" in step.unsaved:
+                step.note = f"{step.note} A file only names a new integration. Rename this one in the console.".lstrip()
     return steps
 
 
@@ -175,7 +177,6 @@ def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
     step.justifications = last_justifications | {
         key: text for key, text in file.justifications.items() if key in warnings and text.strip()
     }
-    step.has_edits |= step.justifications != last_justifications
 
 
 def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -> None:
@@ -186,8 +187,7 @@ def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -
     elif current.content_hash != content_hash or step.changed_descriptions:
         step.action = "start_draft" if current.approved_at else "update_draft"
     if current:
-        is_newest = current.content_hash == content_hash
-        step.has_edits = not (is_newest or file_bases.is_saved(current.integration, file, by=by))
+        step.unsaved = file_bases.list_unsaved_parts(current.integration, file, by=by)
     step.submits = request.submit and _needs_review(current, content_hash)
     if request.submit and current and step.has_descriptions:
         step.submits |= bool(step.changed_descriptions) or planned_descriptions.are_unsubmitted(current)

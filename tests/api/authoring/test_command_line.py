@@ -454,3 +454,46 @@ def test_a_file_without_a_base_does_not_undo_an_edit_of_its_first_draft(run, ann
     document = documents.dump(addresses.replace(draft.record, CONNECT, 900))
     sign(states.submit(revisions.save(draft, document, by=colleague, if_match=draft.etag), by=ann))
     assert "would undo" in run("push refunds.yaml", 1)
+
+
+EDITED_PARTS = {
+    "name": ('name: "', 'name: "Our '),
+    "justifications": ("parties:", 'justifications: {"some-warning sla": It is a batch.}\nparties:'),
+    "comments": ("parties:", "parties: # agreed with Paul"),
+    "$schema": ("parties:", "$schema: record.json\nparties:"),
+}
+
+
+@pytest.mark.long("authoring")
+def test_pull_keeps_an_edit_of_any_part_and_names_a_way_out_that_works(run, ann, sign):
+    pulled_text = FILE.read_text()
+    approve_in_console(ann, sign, CONNECT, 900)
+    for part, (old, new) in (EDITED_PARTS | {"record": ("purpose: ", "purpose: Also ")}).items():
+        FILE.write_text(pulled_text)
+        edit(old, new)
+        edited_text = FILE.read_text()
+        refusal = run(PULL, 1)
+        assert f"hasn't saved its {part}." in refusal
+        assert "empty folder" in refusal and "Apply" not in refusal
+        assert FILE.read_text() == edited_text
+    run(f"{PULL} --force")
+    edit("purpose: ", "purpose: Also ")
+    assert "Apply it first" in run(PULL, 1)
+    run("push integrations")
+    run(PULL)
+
+
+@pytest.mark.long("authoring")
+def test_pull_follows_a_rename_and_keeps_the_comments_at_the_top(run, ann, sign):
+    heading = "# yaml-language-server: $schema=record.json\n\n# Ours\n"
+    edit("purpose: ", "purpose: 'See #7'\n  # was: ")
+    FILE.write_text(re.sub(" *# was: .*\n", "", heading + FILE.read_text()))
+    run("apply integrations --yes -m Reword")
+    sign(Review.objects.open().get())
+    corrections.rename(Integration.objects.get(), name="Checkout", by=ann)
+    approve_in_console(ann, sign, CONNECT, 900)
+    assert "Rename this one" not in run("plan integrations", 1)
+    run(PULL)
+    assert FILE.read_text().startswith(f'{heading}name: "Checkout"')
+    edit('name: "', 'name: "Our ')
+    assert "Rename this one in the console" in run("plan integrations")

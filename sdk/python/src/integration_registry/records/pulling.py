@@ -12,11 +12,13 @@ from ..remote import integration_path
 from . import configuration, files
 from .api import Api
 from .errors import Failure, Unreachable, WrongUsage
-from .reports import Step
+from .reports import Step, printable
 
 HASH = re.compile(r"[0-9a-f]{16}")
 """The part of a version's ETag that identifies its content."""
 BASE = re.compile(rf"""^(\s*"?base"?: *["']?){HASH.pattern}""", re.MULTILINE)
+HEADING = re.compile(r"\A(?:[ \t]*(?:#.*|//.*)?\n)*")
+"""The comments at the top of a file."""
 FIRST_KEY = re.compile(r"""^(?=["']?\w+["']? *:)""", re.MULTILINE)
 
 
@@ -33,7 +35,7 @@ def pull(api: Api, args: Namespace) -> int:
 def _pull_records(api: Api, args: Namespace) -> None:
     existing = {file.stem: file for file in files.files_in(args.to, files.RECORDS)}
     requested = [api.json("GET", integration_path(name)) for name in args.integrations]
-    edited_paths = []
+    refusals = []
     for integration in requested or _list_integrations(api, args.revision):
         slug, version = integration["slug"], args.revision or integration["newest"]["version"]
         if not re.fullmatch(r"[a-z0-9][a-z0-9.-]*", slug) or slug == files.HOUSE_RULES:
@@ -41,32 +43,39 @@ def _pull_records(api: Api, args: Namespace) -> None:
         path = existing.get(slug, args.to / f"{slug}.yaml")
         if path.exists() and files.find_lists(files.text_of(path)):
             raise Failure(f"{path} has configuration, but is named like the integration {slug}. Rename it.")
-        if not _pull_record(api, integration, version, path, force=args.force):
-            edited_paths.append(str(path))
-    if edited_paths:
-        raise Failure(
-            f"Not overwritten, because the registry hasn't saved their edits: {', '.join(edited_paths)}. "
-            "Apply them first, or add --force to give them up."
-        )
+        if refusal := _pull_record(api, integration, version, path, force=args.force):
+            refusals.append(refusal)
+    if refusals:
+        raise Failure("\n".join([*refusals, "To give up your edits, add --force."]))
 
 
-def _pull_record(api: Api, integration: dict[str, Any], version: str, path: Path, *, force: bool) -> bool:
-    """Return False if the file stays as it is, because it has edits."""
+def _pull_record(api: Api, integration: dict[str, Any], version: str, path: Path, *, force: bool) -> str:
+    """Return why the file isn't overwritten, or ""."""
     step = _plan_file(api, path) if path.exists() else None
     if step and step["difference"] and step["action"] == "none" and version == integration["newest"]["version"]:
         # The file keeps its comments and layout.
         _renew_base(path, _find_hash(step["state"]))
         print(f"{path}: unchanged")
-        return True
+        return ""
     url = f"{integration_path(integration['slug'])}/revisions/{quote(version, safe='')}"
     text = _fetch_text(api, url, integration["name"], path)
-    # A file with withheld text matches no version, even as it was pulled.
-    has_edits = path.exists() and (step is None or step["has_edits"]) and files.text_of(path) != text
-    if has_edits and not force:
-        return False
+    if path.exists():
+        old_text = files.text_of(path).replace("\r\n", "\n")
+        text = "".join(HEADING.findall(old_text)) + text
+        # A file with withheld text matches no version, even as it was pulled.
+        if (step is None or step["unsaved"]) and old_text != text and not force:
+            return _describe_edits(path, step)
     files.write_text(path, text)
     print(f"{path}: version {version}")
-    return True
+    return ""
+
+
+def _describe_edits(path: Path, step: Step | None) -> str:
+    parts = step["unsaved"] if step else ["record"]
+    advice = "Pull to an empty folder, repeat your edits there, and replace the file with that one."
+    if step and parts == ["record"] and not step["obstacles"]:
+        advice = "Apply it first."
+    return printable(f"{path} is not overwritten, because the registry hasn't saved its {', '.join(parts)}. {advice}")
 
 
 def _list_integrations(api: Api, revision: str) -> Iterator[dict[str, Any]]:
