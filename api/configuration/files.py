@@ -7,6 +7,7 @@ from api.bodies import YamlRenderer
 from api.configuration.shapes import ConfigurationFiles
 from api.endpoints import Endpoint
 from api.openapi_decorators import describe
+from registry.configuration import bases
 from registry.configuration.files import dump_list
 from registry.configuration.resources import RESOURCES
 from registry.support.errors import NotAllowed
@@ -24,5 +25,9 @@ class Configuration(Endpoint):
             except NotAllowed:
                 not_allowed.append(name)
             else:
-                texts[name] = YamlRenderer().render(dump_list(resource)).decode()
+                content = dump_list(resource)
+                texts[name] = YamlRenderer().render(content).decode()
+                # External users can't apply files.
+                if content[name] and not get_person(request).is_restricted:
+                    texts[name] = bases.store(resource, content[name]) + texts[name]
         return ConfigurationFiles(files=texts, not_allowed=not_allowed)

@@ -12,7 +12,7 @@ from typing import Any
 
 from django.db import transaction
 
-from registry.configuration import files
+from registry.configuration import bases, files
 from registry.configuration.base import Fields, FindDraft, Resource, lock_configuration
 from registry.configuration.files import EntryLocation, FileEntry, FileProblem
 from registry.configuration.resources import RESOURCES
@@ -102,7 +102,12 @@ def carry_out(texts: Mapping[str, str], *, prune: bool, find_draft: FindDraft, b
     saves = [change for change in plan.changes if change.fields is not None]
     deletions = [change for change in reversed(plan.changes) if change.fields is None]
     plan.changes = [*saves, *deletions]
+    pulled_files = bases.load_pulled_files(texts, {name: RESOURCES[name] for name in contents.lists}, by=by)
+    for pulled_file in pulled_files:
+        plan.problems.extend(_find_undone_changes(saves, pulled_file))
     plan.problems += _make_changes(plan.changes, find_draft, by=by)
+    for pulled_file in pulled_files:
+        pulled_file.remember(contents.entries[pulled_file.resource.name])
     plan.problems.sort(key=lambda problem: (problem.file, problem.line))
     return plan
 
@@ -155,6 +160,13 @@ def _compare_entry(resource: Resource[Any], entry: FileEntry, row: Any) -> Chang
     stored_fields = resource.read(row)
     before = {name: stored_fields[name] for name in resource.list_differences(row, fields)}
     return Change(resource, entry.key, entry.place, row, fields, before) if before else None
+
+
+def _find_undone_changes(saves: list[Change], pulled_file: bases.PulledFile) -> Iterator[FileProblem]:
+    for change in saves:
+        if change.place.file == pulled_file.file and change.resource is pulled_file.resource:
+            for problem in pulled_file.find_undone_changes(change.key, change.row, change.before):
+                yield change.place.locate(problem, change.subject)
 
 
 def _list_kept_names(resource: Resource[Any], entry: FileEntry, row: Any) -> list[str]:

@@ -20,6 +20,7 @@ from .authoring.tags import Tag, Tagging
 from .authoring.uploads import Upload
 from .catalog import Environment, System
 from .change_sets import AnnouncedDeprecation, ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep
+from .configuration_bases import ConfigurationBase
 from .custom_fields import CustomField
 from .dead_letters.brokers import Broker, MessageSchema
 from .dead_letters.consumer_lags import ConsumerLag

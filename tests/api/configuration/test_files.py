@@ -305,3 +305,22 @@ def test_masked_text_is_applied_once(send, lists):
 def test_text_that_an_earlier_release_stored_unmasked_is_no_change(send):
     System.objects.create(slug="bus", name="Bus", description=f"Run it at {SECRET_URL}")
     assert list_actions(send("plan", yaml.safe_dump(MASKED_LISTS["a description"]))) == []
+
+
+@pytest.mark.long("authoring")
+def test_a_pulled_file_is_refused_until_it_has_the_change_of_a_colleague(run, catalog):
+    set_contact("Desk 4")
+    run(PULL)
+    TEAMS.write_text(TEAMS.read_text().replace("name: Payments", "name: Pay # shorter"))
+    set_contact("Desk 5")
+    assert "teams[payments].contact: has changed since" in run("apply copy --yes --force", 1)
+    assert Team.objects.get(slug="payments").contact == "Desk 5"
+    TEAMS.write_text(TEAMS.read_text().replace("Desk 4", "Desk 5"))
+    run("apply copy --yes")
+    set_contact("Desk 6")
+    TEAMS.write_text(TEAMS.read_text().replace("Desk 5", "Desk 6"))
+    run(PULL)
+    TEAMS.write_text(TEAMS.read_text().replace("Desk 6", "Desk 7"))
+    run("apply copy --yes")
+    assert "# shorter" in TEAMS.read_text()
+    assert Team.objects.get(slug="payments").contact == "Desk 7"

@@ -17,6 +17,8 @@ from .reports import printable
 Plan = dict[str, Any]
 MAX_KEPT_ENTRIES = 10
 CHECKSUM_LINE = re.compile(r"\A# Written by pull, with the checksum [0-9a-f]{16}\n")
+BASE_LINE = re.compile(r"^# base of ([a-z-]+): [0-9a-f]{16}\n", re.MULTILINE)
+"""By this line, the registry refuses a file that would undo a later change."""
 COMMENT = re.compile(r"(^|\s)#")
 
 
@@ -102,7 +104,7 @@ def pull(api: Api, folder: Path, *, force: bool) -> None:
     # Git may have changed the line endings.
     texts = {path: files.text_of(path).replace("\r\n", "\n") for path in files.files_in(folder, files.RECORDS)}
     lists = {path: names for path, text in texts.items() if (names := files.find_lists(text))}
-    targets, matching_paths = {}, []
+    targets, renewed_texts = {}, {}
     for name, text in configuration["files"].items():
         own_texts = {path: texts[path] for path in lists if name in lists[path]}
         if not own_texts:
@@ -119,15 +121,18 @@ def pull(api: Api, folder: Path, *, force: bool) -> None:
             )
         if differs or (kept and is_replaceable and (force or _is_as_pulled(texts[path]))):
             targets[path] = text
-        elif kept:
+            continue
+        for own_path in own_texts:
+            renewed_texts[own_path] = _renew_base(renewed_texts.get(own_path, texts[own_path]), name, text)
+        if kept:
             print("\n".join(_describe_kept(kept)))
         elif is_replaceable and not waits and not _has_comments(texts[path], text):
-            matching_paths.append(path)
+            renewed_texts[path] = _add_checksum(_find_base_line(text) + _get_content(texts[path]))
     if not force:
         _refuse_edits([path for path in targets if path in texts and not _is_as_pulled(texts[path])])
-    for path in matching_paths:
-        if not _is_as_pulled(texts[path]):
-            files.write_text(path, _add_checksum(texts[path]))
+    for path, text in renewed_texts.items():
+        if text != texts[path]:
+            files.write_text(path, text)
     for path, text in targets.items():
         files.write_text(path, _add_checksum(text))
         print(f"{path}: written")
@@ -138,9 +143,9 @@ def pull(api: Api, folder: Path, *, force: bool) -> None:
 
 
 def _compare(api: Api, name: str, registry_text: str, texts: dict[Path, str]) -> Comparison:
-    if [_remove_checksum(text) for text in texts.values()] == [registry_text]:
+    if [_get_content(text) for text in texts.values()] == [_get_content(registry_text)]:
         return Comparison(differs=False, waits=False, kept=[])
-    request = {"configuration": {str(path): text for path, text in texts.items()}, "prune": True}
+    request = {"configuration": {str(path): _get_content(text) for path, text in texts.items()}, "prune": True}
     plan = api.json("POST", "api/v1/plan", json=request)["configuration"]
     actions = {change["action"] for change in plan["changes"] if change["list"] == name}
     is_invalid = bool(plan["problems"]) and not plan["changes"]
@@ -157,8 +162,25 @@ def _refuse_edits(paths: list[Path]) -> None:
 
 def _has_comments(text: str, registry_text: str) -> bool:
     """A file with comments gets no new checksum, because a later pull would remove them."""
-    own_lines = set(_remove_checksum(text).splitlines()) - set(registry_text.splitlines())
+    own_lines = set(_get_content(text).splitlines()) - set(registry_text.splitlines())
     return any(COMMENT.search(line) for line in own_lines)
+
+
+def _find_base_line(registry_text: str) -> str:
+    """An empty list has none."""
+    match = BASE_LINE.match(registry_text)
+    return match[0] if match else ""
+
+
+def _renew_base(text: str, name: str, registry_text: str) -> str:
+    """For a file that agrees with the registry. One that was written by hand gets no base."""
+    new_line = _find_base_line(registry_text)
+    renewed_text = BASE_LINE.sub(lambda match: new_line if match[1] == name else match[0], text)
+    return _add_checksum(renewed_text) if _is_as_pulled(text) else renewed_text
+
+
+def _get_content(text: str) -> str:
+    return BASE_LINE.sub("", _remove_checksum(text))
 
 
 def _is_as_pulled(text: str) -> bool:
