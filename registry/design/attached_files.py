@@ -50,7 +50,9 @@ def is_text(content: bytes) -> bool:
     """A PDF file may begin like a text, but its pages are compressed."""
     if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return True
-    return b"\0" not in content[:8_000] and not content.startswith(b"%PDF-")
+    # Zero bytes alone prove nothing: UTF-16 has them, and so has a log after a crash.
+    is_binary = b"\0" in content[:8_000] and re.search(rb"[\x01-\x06]", content[:8_000])
+    return not is_binary and not content.startswith(b"%PDF-")
 
 
 def to_attachment_name(reference: str) -> str:

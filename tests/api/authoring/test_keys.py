@@ -198,7 +198,7 @@ def list_attachment_warnings(revision):
     return [finding for finding in revisions.list_findings(revision) if finding.code == "secret-in-attachment"]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-16-le", "utf-32-be", "cp1252"])
 def test_a_key_in_a_text_attachment_needs_a_justification(draft, ann, client_for, encoding):
     key = make_keys()[9]
     files = {"settings.txt": f"# Réglages\nKEY={key}\n".encode(encoding), "notes.txt": " ".join(ORDINARY).encode()}
