@@ -41,7 +41,7 @@ def _render_contract(contract: Contract) -> str:
     # A location can't be chosen by method or header, so each route but the last is an internal one.
     for number, (route, policy) in enumerate(zip(routes[:-1], policies, strict=False), 1):
         jumps.append(f'if ($call ~ "{_build_call_regex(route)}") {{ rewrite ^ /.route-{number} last; }}')
-        locations += _render_location(f"= /.route-{number}", ["internal;", *policy, *target])
+        locations += _render_location(f"= /.route-{number}", ["internal;", *policy, *_render_key(route), *target])
     if locations:
         jumps.insert(0, _render_call_variable(routes))
     locations += _render_location("/", [*jumps, *policies[-1], *target])
@@ -59,8 +59,19 @@ def _render_contract(contract: Contract) -> str:
 def _render_call_variable(routes: list[Route]) -> str:
     """Set $call to the method, the path and query as they were sent, and the idempotency key."""
     header = next((route.key_header for route in routes if route.key_header), "")
-    key = f"$http_{header.lower().replace('-', '_')}" if header else ""
+    key = _name_variable(header) if header else ""
     return f'set $call "$request_method $request_uri {key}";'
+
+
+def _render_key(route: Route) -> list[str]:
+    """nginx also reads Idempotency_Key as the key, which the provider would ignore. So it sends what it has checked."""
+    if not route.key_header:
+        return []
+    return [f"proxy_set_header {route.key_header} {_name_variable(route.key_header)};"]
+
+
+def _name_variable(header: str) -> str:
+    return f"$http_{header.lower().replace('-', '_')}"
 
 
 def _build_call_regex(route: Route) -> str:

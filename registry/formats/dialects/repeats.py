@@ -82,7 +82,8 @@ def _read_permission(contract: Contract, method: str, operation_answer: bool | N
     )
     if not is_repeated(call):
         return Permission.NEVER
-    if method in IDEMPOTENT_METHODS or not header or (operation_answer and is_query is None):
+    # The SDKs add the key to a PUT and a DELETE too, so the provider may rely on it. No file can add it.
+    if method in READS or not header or (operation_answer and is_query is None):
         return Permission.ALWAYS
     return Permission.WITH_KEY if _PLAIN_HEADER.fullmatch(header) else Permission.NEVER
 

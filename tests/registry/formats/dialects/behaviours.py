@@ -96,13 +96,15 @@ KEYED = build_contract()
 WITHOUT_KEY = [
     Call("POST", "/a", 1),
     Call("POST", "/a", 1, DROP),
+    Call("PUT", "/a", 1),
+    Call("DELETE", "/a", 1),
     Call("PATCH", "/a", 1, headers={"Idempotency-Key": ""}),
 ]
 NO_KEY: dict[str, Any] = {"idempotency_header": None}
 BEHAVIOURS = {
     "attempts": Behaviour(build_contract(), [Call(method, "/a", 3, headers=KEY) for method in ("GET", *WRITES)]),
     "other-statuses": Behaviour(build_contract(), [Call("GET", "/a", 1, status) for status in (200, 404, 500)]),
-    "with-key": Behaviour(KEYED, [Call("POST", "/a", 3, headers=KEY), Call("PUT", "/a", 3), Call("GET", "/a", 3)]),
+    "with-key": Behaviour(KEYED, [Call("POST", "/a", 3, headers=KEY), Call("GET", "/a", 3)]),
     "without-key": Behaviour(KEYED, WITHOUT_KEY, forbids_repeats=True),
     "own-settings-without-key": Behaviour(
         build_contract(("POST", "/a", {"retry": {"max_retries": 1}})), WITHOUT_KEY, forbids_repeats=True
@@ -144,8 +146,8 @@ BEHAVIOURS = {
         "POST", "", "/jobs/run", contract=build_contract(("POST", "/jobs/run", NEVER), ("POST", "/jobs/{id}", ALWAYS))
     ),
     "large-body": Behaviour(build_contract(), [Call("POST", "/a", 1, 200, body_bytes=5_000_000)]),
-    "retried-body": Behaviour(build_contract(), [Call("PUT", "/a", 3, body_bytes=5_000)]),
-    "retried-large-body": Behaviour(build_contract(), [Call("PUT", "/a", 3, body_bytes=5_000_000)]),
+    "retried-body": Behaviour(build_contract(**NO_KEY), [Call("PUT", "/a", 3, body_bytes=5_000)]),
+    "retried-large-body": Behaviour(build_contract(**NO_KEY), [Call("PUT", "/a", 3, body_bytes=5_000_000)]),
     "paths": Behaviour(
         build_contract(("GET", "/files/{name}", {"timeouts": {"read_ms": 20_000}})),
         [Call("GET", path, 1, 200) for path in ("/files/a%2Fb", "/a%20b/%C3%A9/", "/a%3Fb%25?c=%26+d&c=", "/a;b=1:c")],

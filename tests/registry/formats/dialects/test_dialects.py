@@ -68,7 +68,7 @@ def test_no_value_is_dropped_silently(name: str, protocol: str) -> None:
     if any(loss.path == "contracts[payments-api]" for loss in rendering.losses):
         return  # The library doesn't support this protocol, and the differences say so.
     has_no_retries = any(loss.instead.startswith("Makes no retries") for loss in rendering.losses)
-    assert has_no_retries is (name in ("dapr", "envoy-gateway"))
+    assert has_no_retries is (name in ("dapr", "envoy-gateway") or (name, protocol) == ("kong", "rest"))
     for part in LIVE_PARTS:
         for field in contract[part]:
             path = f"{part}.{field}"
@@ -119,7 +119,7 @@ def test_retries_are_converted_to_attempts_where_needed() -> None:
     grpc = parse_yaml(render_sample("grpc-service-config", GRPC))
     assert grpc["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 3
     assert "proxy_next_upstream_tries 3;" in render_sample("nginx").text
-    assert parse_yaml(render_sample("kong"))["services"][0]["retries"] == 2
+    assert parse_yaml(render_sample("kong", {"contracts.0.idempotency_header": None}))["services"][0]["retries"] == 2
     assert parse_yaml(render_sample("urllib3"))["payments-api"]["retry"]["total"] == 2
 
 

@@ -75,3 +75,9 @@ def test_istio_does_not_retry_another_spelling_of_a_write_by_default() -> None:
     contracts = {"api": compile_behaviours("https://example.com")["contracts"]["without-key"]}
     *_, service = yaml.safe_load_all(render("istio", {"contracts": contracts}).text)
     assert service["spec"]["http"][-1]["retries"] == {"attempts": 0}
+
+
+@pytest.mark.long("formats")
+def test_nginx_passes_on_the_key_for_which_it_repeats_a_write(provider: Provider, tmp_path: Path) -> None:
+    assert count_posts("nginx", {"with-key": {"Idempotency_Key": "order-7"}}, provider, tmp_path) == [3]
+    assert [arrival.headers.get("idempotency-key") for arrival in provider.arrivals["with-key"]] == ["order-7"] * 3

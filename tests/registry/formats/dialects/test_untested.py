@@ -92,7 +92,8 @@ def list_repeated(dialect: str, contracts: dict[str, Any], calls: list[Call]) ->
 @pytest.mark.slow
 @pytest.mark.parametrize("dialect", READERS)
 def test_no_forbidden_call_is_repeated(dialect: str, contracts: dict[str, Any]) -> None:
-    retried_calls = list_repeated(dialect, {"api": contracts["attempts"]}, BEHAVIOURS["attempts"].calls)
+    retried = "unstated" if dialect == "kong" else "attempts"  # Kong has no retries where writes need a key
+    retried_calls = list_repeated(dialect, {"api": contracts[retried]}, BEHAVIOURS[retried].calls)
     assert bool(retried_calls) is (dialect not in ("dotnet", "dapr", "envoy-gateway"))
     for name, behaviour in BEHAVIOURS.items():
         if behaviour.forbids_repeats:
