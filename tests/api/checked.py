@@ -14,6 +14,7 @@ from api.problems import MEDIA_TYPE
 
 COMMON = {404, 405}
 """Statuses that any URL may return, even if they aren't described."""
+OCCASIONAL_HEADERS = {"X-Settings-Retired"}
 
 
 class CheckedClient(Client):
@@ -42,6 +43,8 @@ def assert_matches_description(method: str, response: Any) -> None:
 
 def assert_matches_response(response_spec: dict[str, Any], method: str, media_type: str, response: Any) -> None:
     for header, header_spec in response_spec.get("headers", {}).items():
+        if header in OCCASIONAL_HEADERS and header not in response:
+            continue
         assert header in response, f"{header} is described and not sent"
         assert_matches_schema(response[header], header_spec["schema"])
     content = response_spec.get("content", {})
