@@ -104,7 +104,8 @@ def pull(api: Api, folder: Path, *, force: bool) -> None:
     # Git may have changed the line endings.
     texts = {path: files.text_of(path).replace("\r\n", "\n") for path in files.files_in(folder, files.RECORDS)}
     lists = {path: names for path, text in texts.items() if (names := files.find_lists(text))}
-    targets, renewed_texts = {}, {}
+    targets: dict[Path, str] = {}
+    renewed_texts: dict[Path, str] = {}
     for name, text in configuration["files"].items():
         own_texts = {path: texts[path] for path in lists if name in lists[path]}
         if not own_texts:
