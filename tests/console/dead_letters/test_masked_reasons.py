@@ -231,7 +231,7 @@ def earlier_release():
         item.note = f"Olga: {item.letter.moves.filter(was=State.UNCERTAIN, by__isnull=False)[0].why}"
         item.save()
     assert NAME in read_messages_sent()
-    migration = importlib.import_module("registry.migrations.0197_letter_reasons")
+    migration = importlib.import_module("registry.migrations.0196_letter_reasons")
     with connection.cursor() as cursor:
         cursor.execute(migration.STORE_EARLIER_REASONS + migration.REMOVE_QUOTATIONS)
 

@@ -2,10 +2,8 @@
 
 import json
 from datetime import timedelta
-from importlib import import_module
 
 import pytest
-from django.db import connection
 from django.utils import timezone
 
 from registry.brokers import BROKERS, BrokerMessage, amqp_messages, get_header
@@ -100,9 +98,6 @@ def test_the_upgrade_only_replaces_ids_that_no_consumer_has_seen(create_source, 
     create("returned", parent=parent, root=parent, redrive_count=1)
     edits.edit(create("edited"), body="{}", headers=[("message_id", "evt-edited")], reason="Empty", by=ops_on_call)
     create("own", wire_id="own")
-    with connection.cursor() as cursor:
-        cursor.execute(import_module("registry.migrations.0195_producer_ids").SQL)
-    assert source.letters.filter(is_stale=True).count() == 1
     source.letters.update(is_stale=True)
     refreshing.refresh_all()
     assert [letter.wire_id for letter in source.letters.order_by("pk")] == ["evt-unsent", *["reg:1"] * 4, "own"]

@@ -133,7 +133,7 @@ MODELS = [
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0196_retirements_are_counted"),)
+    dependencies = (("registry", "0195_retirements_are_counted"),)
 
     operations = (
         migrations.RunSQL(CREATE_TABLE, state_operations=MODELS),

@@ -13,7 +13,7 @@ CREATE TABLE registry_configurationbase (
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0199_broker_runs"),)
+    dependencies = (("registry", "0198_broker_runs"),)
 
     operations = (
         migrations.RunSQL(

@@ -9,7 +9,7 @@ FIELD = models.PositiveSmallIntegerField(db_default=0, default=1)
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0197_letter_reasons"),)
+    dependencies = (("registry", "0196_letter_reasons"),)
 
     operations = (
         migrations.RunSQL(SQL, state_operations=[migrations.AddField("deadlettersource", "reading_version", FIELD)]),

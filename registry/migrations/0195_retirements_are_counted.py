@@ -10,6 +10,6 @@ CREATE TRIGGER retirement_is_counted AFTER UPDATE OF state ON registry_integrati
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0195_producer_ids"),)
+    dependencies = (("registry", "0194_member_counts"),)
 
     operations = (migrations.RunSQL(SQL, "DROP TRIGGER retirement_is_counted ON registry_integration"),)

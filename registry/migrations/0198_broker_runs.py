@@ -6,7 +6,7 @@ SQL = "ALTER TABLE registry_redriveattempt ADD COLUMN broker_run varchar(200) DE
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0198_reading_version"),)
+    dependencies = (("registry", "0197_reading_version"),)
 
     operations = (
         migrations.RunSQL(
