@@ -28,7 +28,6 @@ from registry.access import permissions
 from registry.brokers import BROKERS
 from registry.dead_letters import destinations, edits, sources
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives import checks, holds, jobs, proposals, round_trip
 from registry.dead_letters.redrives.holds import Hold
 from registry.dead_letters.redrives.plan import Plan, make_plan
@@ -37,6 +36,7 @@ from registry.dead_letters.redrives.route import is_few
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, PayloadEdit, Person, RedriveJob
+from registry.models.dead_letters.sources import EXCHANGE
 from registry.services.audit import letter_reasons
 from registry.support.errors import DomainError, Invalid, NotAllowed
 from registry.support.shortening import shorten
@@ -214,7 +214,7 @@ def _choose_groups(plan: Plan, typed: FormData) -> dict[str, str]:
     groups = {}
     for part in plan.ready_parts:
         names = [reader.name for reader in part.audience.others]
-        if len(names) < 2 or not part.audience.unknown_consumer or part.topic_kind == places.EXCHANGE:
+        if len(names) < 2 or not part.audience.unknown_consumer or part.topic_kind == EXCHANGE:
             continue
         earlier_jobs = plan.source.redrives.filter(consumer_groups__has_key=part.topic)
         answers = (earlier_jobs.values_list("consumer_groups", flat=True).first() or {}) | typed["groups"]

@@ -154,7 +154,7 @@ BUGS = {
     "an attempt that is committed after it was sent": Bug(
         "registry/dead_letters/redrives/sending.py",
         """\
-            claims = [skip_marks.add_to(guard.check_value(claimed)) for claimed in claim(lease, resends=resends)]
+            claims = [guard.check_value(claimed).mark_skips(skip_marks) for claimed in claim(lease, resends=resends)]
             if not claims:
                 break
             results = _send_all(clients, claims, lease)
@@ -163,7 +163,7 @@ BUGS = {
             from django.db import transaction
 
             with transaction.atomic():
-                claims = [skip_marks.add_to(guard.check_value(claimed)) for claimed in claim(lease, resends=resends)]
+                claims = [guard.check_value(claimed).mark_skips(skip_marks) for claimed in claim(lease, resends=resends)]
                 results = _send_all(clients, claims, lease)
             if not claims:
                 break

@@ -6,7 +6,6 @@ from registry.brokers import BROKERS, BrokerError, ListedQueue
 from registry.dead_letters.connecting import connections
 from registry.models import Broker
 
-EXCHANGE = "exchange"
 _DEAD_WORD = re.compile(
     r"(?:^|[^a-z])(?:dlq|dlt|dlx|xq|dead|deadletters?|errors?|failed|failures?|poison(?:ed)?|parking(?:lot)?|skipped)(?![a-z])"
 )

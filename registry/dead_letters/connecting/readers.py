@@ -16,6 +16,7 @@ from registry.dead_letters.failure_headers.hops import Hop, read_hops
 from registry.dead_letters.origins import Destination, compare_origin, is_same_consumer
 from registry.dead_letters.redrives.route import Route
 from registry.models import DeadLetter, DeadLetterSource, Payload
+from registry.models.dead_letters.sources import EXCHANGE
 from registry.services.validation import truncate
 from registry.support import streaming
 from registry.support.sealing import SourceCipher
@@ -75,7 +76,7 @@ def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: b
         note = report_unexpected(error, route.source)
     if places.is_queue(route.source.broker, route.kind):
         return Audience(is_queue=True)
-    is_exchange = route.kind == places.EXCHANGE
+    is_exchange = route.kind == EXCHANGE
     # The queues of an exchange have other names than the design's groups.
     names = {*(listed_names or ()), *(() if is_exchange and listed_names is not None else route.consumer_groups)}
     counts = list(letters.values_list("origin" if is_exchange else "consumer").annotate(Count("pk")))
@@ -106,7 +107,7 @@ def _fetch_readers(route: Route, letters: QuerySet[DeadLetter]) -> list[str]:
         client.check_destination()
         if places.is_queue(broker, route.kind):
             return []
-        if route.kind != places.EXCHANGE:
+        if route.kind != EXCHANGE:
             return [truncate(name, 300) for name in client.list_readers()]
     exchange = route.name.partition(":")[0]
     receivers = connections.open_management(broker).list_receivers(exchange, _load_routing_keys(route, letters))

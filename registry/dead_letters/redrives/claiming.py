@@ -15,6 +15,7 @@ from registry.dead_letters.redrives import addressees, messages, same_events
 from registry.dead_letters.redrives.addressees import Addressee
 from registry.dead_letters.redrives.item_contents import Content
 from registry.dead_letters.redrives.leases import Lease, LostLease, renew
+from registry.dead_letters.redrives.skip_marks import SkipMarks
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem, RedriveJob
 
@@ -62,6 +63,11 @@ class Claim:
     """Why the message must not be sent after all."""
     companions: tuple[Claim, ...] = ()
     """The other dead letters of the same event, for which this message is sent too."""
+
+    def mark_skips(self, skip_marks: SkipMarks) -> Claim:
+        addressees = [part.addressee for part in self.list_parts()]
+        marks = skip_marks.build_headers(self.attempt.destination or "", addressees, is_new_event=self.is_new_event)
+        return replace(self, message=replace(self.message, headers=(*self.message.headers, *marks)))
 
     def list_parts(self) -> list[Claim]:
         return [self, *self.companions]

@@ -12,13 +12,14 @@ from django.db.models.functions import Coalesce, NullIf
 
 from registry.dead_letters import edits
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.connecting import places, readers
+from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.readers import Audience, OtherReader
 from registry.dead_letters.redrives import item_contents, same_events, twins
 from registry.dead_letters.redrives.destination_plans import DestinationPlan
 from registry.dead_letters.redrives.item_contents import Content
 from registry.dead_letters.redrives.skip_marks import SkipMarks
 from registry.models import DeadLetter, RedriveItem, RedriveJob
+from registry.models.dead_letters.sources import EXCHANGE
 
 MAX_COMPARED = 600
 """Of the messages that share their ID with another one."""
@@ -88,5 +89,5 @@ def _predict_reader(
 
 
 def _has_failed_in(reader: OtherReader, letter: DeadLetter, part: DestinationPlan) -> bool:
-    consumer = letter.origin if part.topic_kind == places.EXCHANGE else letter.consumer
+    consumer = letter.origin if part.topic_kind == EXCHANGE else letter.consumer
     return readers.is_reader(consumer, reader.name, part.topic)

@@ -5,11 +5,12 @@ from dataclasses import dataclass
 
 from registry.brokers import BROKERS, Broker, Mode, UnsupportedOperation
 from registry.brokers.receipts import TAKEN, Evidence, Receipt, SentMessage
-from registry.dead_letters.connecting import connections, places
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.own_places import QueueFinder, simplify
 from registry.dead_letters.failure_headers.retry_names import strip_topic_suffix
 from registry.dead_letters.origins import is_same_consumer
 from registry.dead_letters.redrives.route import Route
+from registry.models.dead_letters.sources import EXCHANGE
 
 PASSED_ON = "Its consumer may have passed it on to {}."
 
@@ -46,7 +47,7 @@ class ReceiptRequest:
     def _ask_groups(self) -> dict[str, list[Receipt]]:
         """Ask the group that failed. If that is unknown, ask the design's groups, or else all of the broker's."""
         designed_groups = self.route.consumer_groups
-        if self.route.kind == places.EXCHANGE:
+        if self.route.kind == EXCHANGE:
             is_queue = self.origin and ":" not in self.origin
             if is_queue:
                 return self._ask([self.origin])

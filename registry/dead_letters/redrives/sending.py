@@ -165,7 +165,7 @@ def _send_batches(lease: Lease, routes: Sequence[Route], until: float, *, resend
             if reason := find_stop_reason(lease.job):
                 stop(lease, reason)
                 raise LostLease
-            claims = [skip_marks.add_to(guard.check_value(claimed)) for claimed in claim(lease, resends=resends)]
+            claims = [guard.check_value(claimed).mark_skips(skip_marks) for claimed in claim(lease, resends=resends)]
             if not claims:
                 break
             results = _send_all(clients, claims, lease)

@@ -5,17 +5,13 @@ A group that no live record names never skips: it may be the failed group under 
 
 import json
 from collections.abc import Callable, Sequence
-from dataclasses import replace
-from typing import TYPE_CHECKING
 
+from registry.brokers import Headers
 from registry.brokers.hazards import Answer
 from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives.addressees import Addressee
 from registry.dead_letters.redrives.route import Route
 from registry.models import IndexedTopic
-
-if TYPE_CHECKING:
-    from registry.dead_letters.redrives.claiming import Claim
 
 SKIP = "x-registry-skip"
 
@@ -28,14 +24,11 @@ class SkipMarks:
         self._replaces_values = replaces_values
         self._readers: dict[str, set[str]] = {}
 
-    def add_to(self, claim: Claim) -> Claim:
-        topic = claim.attempt.destination or ""
-        addressees = [part.addressee for part in claim.list_parts()]
-        groups = self.list_groups(topic, addressees, is_new_event=claim.is_new_event)
+    def build_headers(self, topic: str, addressees: Sequence[Addressee], *, is_new_event: bool) -> Headers:
+        groups = self.list_groups(topic, addressees, is_new_event=is_new_event)
         if not groups:
-            return claim
-        mark = (SKIP, json.dumps({"topic": topic, "groups": groups}))
-        return replace(claim, message=replace(claim.message, headers=(*claim.message.headers, mark)))
+            return ()
+        return ((SKIP, json.dumps({"topic": topic, "groups": groups})),)
 
     def list_groups(self, topic: str, addressees: Sequence[Addressee], *, is_new_event: bool) -> list[str]:
         """Return the groups that may skip the one message that is sent for these addressees."""

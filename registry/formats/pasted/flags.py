@@ -8,8 +8,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
 
-from .cells import Row
-
+Row = Sequence[str]
 WORDS = {"yes": True, "true": True, "✓": True, "no": False, "false": False}
 _OPPOSITE_LABELS = {"required": "May be empty", "filler": "In use", "idempotent": "Not idempotent"}
 _FIELDS_BY_OPPOSITE = {f"not_{name}": name for name in _OPPOSITE_LABELS}

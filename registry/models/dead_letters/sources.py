@@ -22,6 +22,8 @@ FAILURE_CONVENTIONS = (
 )
 ENVELOPE_CONVENTIONS = ("original_message_field", "original_key_field", "original_headers_field")
 CONVENTIONS = (*FAILURE_CONVENTIONS, "id_header", *ENVELOPE_CONVENTIONS)
+EXCHANGE = "exchange"
+"""The kind of topic that hands each message on to queues, and keeps none."""
 READING_VERSION = 1
 """Raise it after a change to decoding, masks or causes. The worker then reads the stored messages again."""
 

@@ -121,7 +121,7 @@ class Batch:
 
     def load_outlines(self) -> list[Outline | None]:
         """Return an outline for each path, or None if there was no time to read it yet."""
-        prefix = withholding.build_cache_key(f"page-outlines:{self.upload.pk}:{self.folder.encoding}")
+        prefix = withholding.build_cache_key(f"outlines:{self.upload.pk}:{self.folder.encoding}")
         keys = [f"{prefix}:{position}" for position in range(len(self.paths))]
         outlines = cache.get_many(keys)
         deadline = time.monotonic() + MAX_SECONDS

@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from functools import partial
 
-from registry.brokers import BROKERS
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
 from registry.models import DeadLetterSource, ObservedTopic
+from registry.models.dead_letters.sources import EXCHANGE
 from registry.services.monitoring import queue_states
 from registry.services.monitoring.observations.topics import to_broker_topic
 from registry.services.monitoring.promises import queues
@@ -93,7 +93,7 @@ def _is_exchange(topic: Topic, evidence: Evidence) -> bool:
     """A design doesn't say so, but a source that sends there does. Its topic may end with a routing key."""
     for source in evidence.sources:
         is_same_topic = (source.broker.slug, source.topic.partition(":")[0]) == (topic.broker, topic.name)
-        if is_same_topic and source.topic_kind == BROKERS[source.broker.kind].exchange_kind:
+        if is_same_topic and source.topic_kind == EXCHANGE:
             return True
     return False
 
