@@ -9,8 +9,8 @@ from typing import Any
 from django.db.models import F
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import ledger
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import leases, message_store
 from registry.dead_letters.content import payloads
 from registry.dead_letters.trends import truncate_to_hour

@@ -21,8 +21,8 @@ READS_FOREIGN_TEXT = (
     "registry/design/rules/interfaces/topics.py",
     # Errors of other programs and libraries that have no code.
     "console/accounts/openid_connect.py",
-    "registry/brokers/nats.py",
-    "registry/brokers/redis_streams.py",
+    "registry/dead_letters/brokers/nats.py",
+    "registry/dead_letters/brokers/redis_streams.py",
     "registry/dead_letters/failure_headers/",
     "registry/delivery/feed.py",
     "registry/design/compatibility/graphql.py",

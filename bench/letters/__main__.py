@@ -91,7 +91,7 @@ def list_missing_brokers(options: argparse.Namespace) -> list[str]:
 
 def measure_queries(options: argparse.Namespace) -> Measurements:
     from bench.letters import fill, questions, rates
-    from registry.brokers import QueueAddress
+    from registry.dead_letters.brokers import QueueAddress
     from registry.models import Integration
     from tests.registry.dead_letters.brokers.worlds import RedisStreamsWorld
 

@@ -58,7 +58,7 @@ def fill_source(source_id: int, size: int) -> int:
     from django.db import connection, transaction
 
     from bench.letters import fill
-    from registry.brokers import BrokerMessage
+    from registry.dead_letters.brokers import BrokerMessage
     from registry.dead_letters.content import payloads
     from registry.models import DeadLetterSource
     from registry.models.dead_letters.letters import IS_OPEN
@@ -107,7 +107,7 @@ def compare_masks() -> float:
     from django.test import Client
     from django.urls import reverse
 
-    from registry.brokers import BrokerMessage
+    from registry.dead_letters.brokers import BrokerMessage
     from registry.dead_letters.content import shared_values
     from registry.models import DeadLetterSource, Person
     from tests import letters

@@ -12,7 +12,7 @@ from unittest.mock import patch
 from django.conf import settings
 from django.utils import timezone
 
-from registry.brokers import QueueAddress
+from registry.dead_letters.brokers import QueueAddress
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending
 from registry.dead_letters.redrives.route import Route

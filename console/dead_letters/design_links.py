@@ -18,8 +18,8 @@ from console.forms.common import add_form_errors, get_form_status
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.brokers import BROKERS
 from registry.dead_letters import designs, sources
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.collection import first_look
 from registry.dead_letters.connecting import places
 from registry.dead_letters.designs import DesignedTopic

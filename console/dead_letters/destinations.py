@@ -19,9 +19,9 @@ from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.forms.common import add_form_errors, get_form_status
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.brokers import BROKERS
-from registry.brokers.redis_streams_description import moves_body
 from registry.dead_letters import destinations
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.redis_streams_description import moves_body
 from registry.dead_letters.connecting import places, readers
 from registry.dead_letters.redrives.proposals import Proposer
 from registry.dead_letters.redrives.route import load_route

@@ -21,8 +21,8 @@ from console.forms.common import add_form_errors, get_form_status
 from console.lists.listings import clean_param
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.brokers import BROKERS, BrokerError
 from registry.dead_letters import design_drafts, designs, destinations
+from registry.dead_letters.brokers import BROKERS, BrokerError
 from registry.dead_letters.collection import first_look
 from registry.dead_letters.collection.reading_modes import describe_risk
 from registry.dead_letters.connecting import places

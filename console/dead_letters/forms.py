@@ -11,7 +11,7 @@ from console.forms import older_tabs
 from console.forms.common import SLUG_HELP
 from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
 from registry.dead_letters.designs import DesignedTopic
 from registry.document.fields.lists import escape_value, split_values

@@ -22,8 +22,8 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import actions, duplicates, edits, failure_headers, lineages, sources
+from registry.dead_letters.brokers.base import REDIS_FIELDS
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.redrives.route import load_route

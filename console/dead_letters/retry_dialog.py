@@ -25,8 +25,8 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.brokers import BROKERS
 from registry.dead_letters import destinations, edits, sources
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.redrives import checks, holds, jobs, proposals, round_trip
 from registry.dead_letters.redrives.holds import Hold

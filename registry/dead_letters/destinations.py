@@ -6,8 +6,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.brokers import BROKERS, Mode
 from registry.dead_letters import sources
+from registry.dead_letters.brokers import BROKERS, Mode
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting.own_places import DRAMATIQ_DELAY_SUFFIX, QueueFinder
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug

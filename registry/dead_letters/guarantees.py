@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.redrives.route import Route
 from registry.design.record.base import to_seconds
 from registry.models import DeadLetterSource

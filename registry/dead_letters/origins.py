@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.failure_headers.retry_names import RETRY_PART, strip_retry
 

@@ -8,8 +8,8 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.brokers import BROKERS
 from registry.dead_letters import causes
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.collection import refreshing, rereading
 from registry.dead_letters.collection.message_ids import EVENT_ID_HEADERS
 from registry.dead_letters.collection.reading_modes import describe_risk, list_modes

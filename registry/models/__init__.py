@@ -36,6 +36,7 @@ from .dead_letters.letters import (
     Payload,
     PayloadEdit,
 )
+from .dead_letters.marks import DatabaseMark
 from .dead_letters.reasons import LetterReason
 from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
@@ -46,7 +47,6 @@ from .live.releases import Release, ReleaseCounter, ReleasedVersion
 from .live.rollouts import Rollout
 from .live.schedules import ScheduledRelease
 from .live_periods import LivePeriod
-from .marks import DatabaseMark
 from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedRoutes, LoadedRules, RuleReading
 from .monitoring.alerts import Alert
 from .monitoring.conditions import Judgement, StoredCondition

@@ -7,7 +7,7 @@ from django.urls import reverse
 from django.utils import timezone
 from playwright.sync_api import expect
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.services.live.instances import Counters
 from tests import letters
 from tests.e2e.sessions import open_as

@@ -111,19 +111,19 @@ BUGS = {
         ("tests/sdk/test_concurrent_events.py::test_exactly_one_concurrent_worker_processes_an_event",),
     ),
     "a redrive that takes a lost connection for a confirmation": Bug(
-        "registry/brokers/redis_streams.py",
+        "registry/dead_letters/brokers/redis_streams.py",
         "return SendOutcome(SendStatus.UNKNOWN, str(connection_error))",
         "return SendOutcome(SendStatus.CONFIRMED, str(connection_error))",
         (f"{REDRIVES}/test_crash_points.py::test_lost_confirmation_follows_the_unknown_policy[hold]",),
     ),
     "a redrive that creates a missing stream": Bug(
-        "registry/brokers/redis_streams.py",
+        "registry/dead_letters/brokers/redis_streams.py",
         '"NOMKSTREAM", ',
         "",
         (f"{REDRIVES}/test_crash_points.py::test_missing_topic_reopens_the_letter_and_pauses_the_redrive",),
     ),
     "a message sent to RabbitMQ without mandatory": Bug(
-        "registry/brokers/rabbitmq.py",
+        "registry/dead_letters/brokers/rabbitmq.py",
         "mandatory=True",
         "mandatory=False",
         (

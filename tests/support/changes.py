@@ -14,7 +14,7 @@ PATHS_BY_GROUP = {
     "authoring": (
         f"{ANY_LAYER}/{{authoring,catalog,configuration,inbox,lists,notifications,reorganising,search,set_up}}/**",
     ),
-    "dead_letters": (f"{ANY_LAYER}/dead_letters/**", "registry/brokers/**"),
+    "dead_letters": (f"{ANY_LAYER}/dead_letters/**", "registry/dead_letters/brokers/**"),
     "document": (f"{ANY_LAYER}/document/**", "registry/formats/{exporters,pasted}/**"),
     "importing": (
         "registry/services/importing/**",
@@ -42,7 +42,7 @@ PATHS_BY_GROUP = {
         "server/front/**",
     ),
     "brokers": (
-        "registry/brokers/**",
+        "registry/dead_letters/brokers/**",
         "registry/dead_letters/{collection,failure_headers,redrives}/**",
         "tests/tools/{consumers,kafka}/**",
     ),

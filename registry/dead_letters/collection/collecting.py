@@ -11,9 +11,8 @@ from django.db import transaction
 from django.db.models import F, QuerySet
 from django.utils import timezone
 
-from registry import brokers
-from registry.brokers import BrokerError
-from registry.dead_letters import design_sync, retention, sources
+from registry.dead_letters import brokers, design_sync, retention, sources
+from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.collection import expiry_checks, message_store, schema_fetching
 from registry.dead_letters.collection.leases import MAX_RUN_S, LostLease, SourceLease, claim, release, report_unexpected
 from registry.dead_letters.collection.message_store import (

@@ -19,8 +19,8 @@ from datetime import datetime
 from django.db.models import Min
 from django.db.models.functions import Coalesce
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import parsing
 from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource

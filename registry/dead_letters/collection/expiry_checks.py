@@ -6,8 +6,8 @@ from datetime import timedelta
 from django.db import transaction
 from django.utils import timezone
 
-from registry.brokers import Broker, BrokerError, Headers
 from registry.dead_letters import sources
+from registry.dead_letters.brokers import Broker, BrokerError, Headers
 from registry.dead_letters.collection import rereading
 from registry.dead_letters.content import conventions, expiries, payloads
 from registry.dead_letters.content.payloads import PlainPayload

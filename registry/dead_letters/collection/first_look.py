@@ -7,8 +7,8 @@ from typing import Any
 from django.db import transaction
 
 from registry.access import permissions
-from registry.brokers import BrokerError, BrokerMessage
 from registry.dead_letters import design_sync, sources
+from registry.dead_letters.brokers import BrokerError, BrokerMessage
 from registry.dead_letters.collection import collecting, expiry_checks, schema_fetching
 from registry.dead_letters.collection.reading_modes import list_modes
 from registry.dead_letters.connecting import connections, places

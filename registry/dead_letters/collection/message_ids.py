@@ -4,8 +4,8 @@ import re
 from dataclasses import replace
 from typing import Any
 
-from registry.brokers import BROKERS, MESSAGE_ID, BrokerMessage, get_header
-from registry.brokers.base import AMQP_ID, SDK_ID
+from registry.dead_letters.brokers import BROKERS, MESSAGE_ID, BrokerMessage, get_header
+from registry.dead_letters.brokers.base import AMQP_ID, SDK_ID
 from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.models import DeadLetter, DeadLetterSource

@@ -9,8 +9,8 @@ from django.db import connection, transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage, MessageBatch
 from registry.dead_letters import causes, write_retries
+from registry.dead_letters.brokers import BrokerMessage, MessageBatch
 from registry.dead_letters.collection import leases, parsing, refreshing, second_failures
 from registry.dead_letters.collection.deduplication import (
     find_already_copied,

@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from django.db.models import Q
 from django.db.models.functions import Coalesce
 
-from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, get_header
+from registry.dead_letters.brokers import ATTEMPT, BROKERS, BrokerMessage, get_header
 from registry.dead_letters.collection import message_ids, parsing
 from registry.dead_letters.content import conventions
 from registry.dead_letters.content.masking import hash_key

@@ -9,9 +9,8 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any, Self
 
-from registry import brokers
-from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
-from registry.dead_letters import decoding, failure_headers
+from registry.dead_letters import brokers, decoding, failure_headers
+from registry.dead_letters.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
 from registry.dead_letters.collection import message_ids
 from registry.dead_letters.content import conventions, envelopes, expiries, flat_entries, masking, payloads
 from registry.dead_letters.content.conventions import NO_MASK

@@ -1,6 +1,6 @@
 """The ways to read a source, and their side effects on it."""
 
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.models import DeadLetterSource
 
 Mode = DeadLetterSource.Mode

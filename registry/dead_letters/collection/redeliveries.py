@@ -21,7 +21,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import NamedTuple
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import parsing
 from registry.models import DeadLetter, DeadLetterSource
 from registry.models.dead_letters.letters import DeadLetterQuerySet

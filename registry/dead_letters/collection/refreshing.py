@@ -9,8 +9,8 @@ from django.db import transaction
 from django.db.models import Exists, F, Func, OuterRef, Q, QuerySet
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import causes, failure_headers
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import parsing, rereading
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import conventions, payloads

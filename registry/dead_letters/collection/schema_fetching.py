@@ -8,7 +8,7 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import schema_registry
 from registry.dead_letters.connecting.schema_registry import UnavailableSchema

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from django.db.models import Q, Value
 from django.db.models.functions import Greatest
 
-from registry.brokers import BROKERS, BrokerMessage
+from registry.dead_letters.brokers import BROKERS, BrokerMessage
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import envelopes
 from registry.dead_letters.redrives import messages, results, returns

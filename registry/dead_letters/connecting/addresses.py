@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlencode, urlsplit
 
-from registry.brokers import BROKERS
-from registry.brokers.description import SOCKET, AddressFormat, InvalidAddress
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.description import SOCKET, AddressFormat, InvalidAddress
 
 HOST = re.compile(r"[a-z0-9_]([a-z0-9._-]*)|[0-9a-f]*:[0-9a-f.:]+")
 

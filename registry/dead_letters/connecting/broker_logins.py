@@ -11,8 +11,8 @@ from urllib.parse import quote_plus, urlencode
 lazy from botocore.exceptions import BotoCoreError, ClientError
 lazy from botocore.session import Session
 
-from registry.brokers import Unreachable
-from registry.brokers.description import Login
+from registry.dead_letters.brokers import Unreachable
+from registry.dead_letters.brokers.description import Login
 from registry.dead_letters.connecting import broker_networks, broker_secrets, typed_logins
 from registry.models import Broker
 from registry.outgoing import outgoing_http

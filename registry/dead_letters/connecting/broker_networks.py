@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from django.conf import settings
 
-from registry.brokers import BrokerError, Unreachable
+from registry.dead_letters.brokers import BrokerError, Unreachable
 from registry.dead_letters.connecting import broker_secrets
 from registry.dead_letters.connecting.addresses import Address, Endpoint
 from registry.models import Broker

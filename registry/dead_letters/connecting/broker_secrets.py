@@ -11,8 +11,8 @@ from cryptography import x509
 from django.conf import settings
 from django.utils import timezone
 
-from registry.brokers import Unreachable
-from registry.brokers.base import Tls
+from registry.dead_letters.brokers import Unreachable
+from registry.dead_letters.brokers.base import Tls
 from registry.models import Broker
 from registry.outgoing import outgoing_routes
 from registry.services.validation import Validator

@@ -17,12 +17,19 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry import brokers
 from registry.access import permissions
-from registry.brokers import BROKERS, BrokerError, NoSuchQueue, QueueAddress, Unreachable, UnsupportedOperation
-from registry.brokers.base import PermissionMissing, refuse_management
-from registry.brokers.description import InvalidAddress, Login
-from registry.brokers.rabbitmq_management import NO_STATISTICS, WRONG_ANSWER, Management
+from registry.dead_letters import brokers
+from registry.dead_letters.brokers import (
+    BROKERS,
+    BrokerError,
+    NoSuchQueue,
+    QueueAddress,
+    Unreachable,
+    UnsupportedOperation,
+)
+from registry.dead_letters.brokers.base import PermissionMissing, refuse_management
+from registry.dead_letters.brokers.description import InvalidAddress, Login
+from registry.dead_letters.brokers.rabbitmq_management import NO_STATISTICS, WRONG_ANSWER, Management
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import (
     addresses,

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from django.db.models import F
 from django.utils import timezone
 
-from registry.brokers import BrokerError
+from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.collection.leases import MAX_RUN_S
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, ConsumerLag, IndexedTopic, Integration

@@ -5,7 +5,7 @@ import time
 from django.db.models import Case, F, Value, When
 from django.utils import timezone
 
-from registry.brokers import BrokerError
+from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.collection.leases import MAX_RUN_S, report_unexpected
 from registry.dead_letters.connecting import connections
 from registry.models import DeadLetterSource, DepthReading

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from registry.brokers import BROKERS, BrokerError, ListedQueue
+from registry.dead_letters.brokers import BROKERS, BrokerError, ListedQueue
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.failure_headers.hops import Hop
 from registry.dead_letters.failure_headers.retry_names import RETRY_PART, strip_retry

@@ -2,7 +2,7 @@
 
 import re
 
-from registry.brokers import BROKERS, BrokerError, ListedQueue
+from registry.dead_letters.brokers import BROKERS, BrokerError, ListedQueue
 from registry.dead_letters.connecting import connections
 from registry.models import Broker
 

@@ -8,7 +8,7 @@ from typing import Literal
 from django.db.models import Count, QuerySet
 from django.utils import timezone
 
-from registry.brokers import BrokerError, NoSuchQueue, Unreachable
+from registry.dead_letters.brokers import BrokerError, NoSuchQueue, Unreachable
 from registry.dead_letters.collection.leases import report_unexpected
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.content import payloads

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import quote
 
-from registry.brokers import BrokerError
+from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.decoding import WriterSchema
 from registry.formats.importers.coercion import as_dict, as_list, as_text

@@ -4,8 +4,8 @@ import socket
 import ssl
 from contextlib import suppress
 
-from registry.brokers import Description
-from registry.brokers.base import Tls
+from registry.dead_letters.brokers import Description
+from registry.dead_letters.brokers.base import Tls
 from registry.dead_letters.connecting import broker_networks
 from registry.dead_letters.connecting.addresses import Address
 

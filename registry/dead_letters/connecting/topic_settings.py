@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
 
-from registry.brokers import BROKERS, BrokerError, LoginRefused, NoSuchQueue, Unreachable
+from registry.dead_letters.brokers import BROKERS, BrokerError, LoginRefused, NoSuchQueue, Unreachable
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, IndexedTopic, Observation, ObservedTopic
 from registry.services.validation import truncate

@@ -7,8 +7,8 @@ from urllib.parse import urlsplit
 
 from cryptography.fernet import InvalidToken
 
-from registry.brokers import BROKERS, Unreachable
-from registry.brokers.description import InvalidAddress
+from registry.dead_letters.brokers import BROKERS, Unreachable
+from registry.dead_letters.brokers.description import InvalidAddress
 from registry.dead_letters.connecting import addresses
 from registry.models import Broker
 from registry.services.validation import Validator

@@ -7,10 +7,10 @@ from django.db import transaction
 from django.db.models import prefetch_related_objects
 
 from registry.access import permissions
-from registry.brokers import OutgoingMessage
-from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS
 from registry.dead_letters import failure_headers, reasons
 from registry.dead_letters.actions import record_letter_event
+from registry.dead_letters.brokers import OutgoingMessage
+from registry.dead_letters.brokers.base import AMQP_TYPES, REDIS_FIELDS
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import conventions, flat_entries, masking, payloads, suggestions
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload

@@ -7,8 +7,8 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
-from registry.brokers import BROKERS, Headers
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import BROKERS, Headers
 from registry.dead_letters.content import expiries, field_paths, masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload

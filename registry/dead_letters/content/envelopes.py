@@ -4,9 +4,9 @@ import base64
 import binascii
 from typing import Any, NamedTuple
 
-from registry.brokers import Headers
-from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import Headers
+from registry.dead_letters.brokers.base import REDIS_FIELDS
 from registry.dead_letters.content import conventions, flat_entries, masking, spellings
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.usual_names import ERROR_MEANINGS, ERROR_WORD, find_meaning

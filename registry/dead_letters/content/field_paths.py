@@ -6,7 +6,7 @@ Dots lead into objects, and into JSON inside a string. Case is ignored. A list's
 from collections.abc import Iterator
 from typing import Any
 
-from registry.brokers import Headers
+from registry.dead_letters.brokers import Headers
 from registry.dead_letters.content import masking
 from registry.dead_letters.content.search_terms import ROOT
 

@@ -3,7 +3,7 @@
 import json
 import re
 
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.models import DeadLetterSource
 from registry.support import exact_json

@@ -11,8 +11,8 @@ from functools import cache, lru_cache
 from itertools import chain
 from typing import Any, Self
 
-from registry.brokers import Headers, Value, to_text
-from registry.brokers.base import AMQP_TYPES
+from registry.dead_letters.brokers import Headers, Value, to_text
+from registry.dead_letters.brokers.base import AMQP_TYPES
 from registry.dead_letters.content import credentials, hidden_values, html_texts, loose_fields, spellings
 from registry.dead_letters.content.credentials import Credentials
 from registry.dead_letters.content.hidden_values import HIDDEN as HIDDEN

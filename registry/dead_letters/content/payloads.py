@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-from registry.brokers import BrokerMessage, Headers, Value
+from registry.dead_letters.brokers import BrokerMessage, Headers, Value
 from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
 from registry.support.errors import Conflict

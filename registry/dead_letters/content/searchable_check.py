@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from registry.brokers import get_header
+from registry.dead_letters.brokers import get_header
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.visible_fields import VisibleFields

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import msgpack
 
-from registry.brokers import BROKERS, Headers, redis_entries, to_text
-from registry.brokers.base import REDIS_FIELDS
+from registry.dead_letters.brokers import BROKERS, Headers, redis_entries, to_text
+from registry.dead_letters.brokers.base import REDIS_FIELDS
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.models import DeadLetterSource
 

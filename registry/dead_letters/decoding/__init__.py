@@ -5,7 +5,7 @@ Only what people see, search and mask is decoded. The original bytes are stored 
 
 from dataclasses import dataclass, field, replace
 
-from registry.brokers import Headers, get_header
+from registry.dead_letters.brokers import Headers, get_header
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json

@@ -5,7 +5,7 @@ import binascii
 from functools import partial
 from typing import Any
 
-from registry.brokers import Headers, get_header
+from registry.dead_letters.brokers import Headers, get_header
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json
 

@@ -4,7 +4,7 @@ import codecs
 import re
 from functools import partial
 
-from registry.brokers import Headers, get_header
+from registry.dead_letters.brokers import Headers, get_header
 
 from .base import CONTENT_ENCODING, CONTENT_TYPE, Decoded, DecodeError, EncodeError, Layer
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from compression import zstd
 from functools import partial
 
-from registry.brokers import Headers, get_header
+from registry.dead_letters.brokers import Headers, get_header
 from registry.support.decompression import ERRORS, RAW_DEFLATE, ZLIB_STARTS, read_gzip, read_zstd
 
 from .base import CONTENT_ENCODING, MAX_EXPANDED_SIZE, Decoded, DecodeError, Layer

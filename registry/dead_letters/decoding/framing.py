@@ -3,7 +3,7 @@
 import uuid
 from dataclasses import dataclass
 
-from registry.brokers import Headers, get_header
+from registry.dead_letters.brokers import Headers, get_header
 
 from .base import DecodeError
 

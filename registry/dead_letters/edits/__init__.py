@@ -10,8 +10,8 @@ from django.db.models import Count, F, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.brokers import BrokerMessage, Headers
 from registry.dead_letters import actions, reasons
+from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import masking, payloads, watermill_entries

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from registry.brokers import Headers
+from registry.dead_letters.brokers import Headers
 from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import BODY, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload

@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from typing import Any
 
-from registry.brokers import Headers, Value
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import Headers, Value
 from registry.dead_letters.collection.message_ids import EVENT_ID_HEADERS
 from registry.dead_letters.collection.parsing import TYPE
 from registry.dead_letters.content import masking

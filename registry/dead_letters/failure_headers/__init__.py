@@ -10,8 +10,8 @@ from dataclasses import fields, replace
 from datetime import datetime
 from functools import lru_cache
 
-from registry.brokers import BROKERS
-from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
 
 from . import amqp, clouds, dotnet, kafka, others, sdks
 from .base import (

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from registry.brokers.base import Value
+from registry.dead_letters.brokers.base import Value
 
 from .base import (
     MAX_STACK_LENGTH,

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import cache
 
-from registry.brokers.base import Headers, Value
+from registry.dead_letters.brokers.base import Headers, Value
 
 MAX_TEXT_LENGTH = 2_000
 MAX_STACK_LENGTH = 20_000

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from urllib.parse import unquote
 
-from registry.brokers import BROKERS
-from registry.brokers.base import ATTEMPT, Headers, Value, to_text
-from registry.brokers.description import FailureRecord
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.base import ATTEMPT, Headers, Value, to_text
+from registry.dead_letters.brokers.description import FailureRecord
 
 from . import sdks
 from .base import INT_SIZE, HeaderFields, clean_text, list_tables, parse_count, unpack_integer

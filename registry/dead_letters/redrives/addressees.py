@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from django.db.models import Q
 
-from registry.brokers import Headers
+from registry.dead_letters.brokers import Headers
 from registry.dead_letters.failure_headers import sdks
 from registry.dead_letters.failure_headers.base import HeaderFields, clean_text
 from registry.models import RedriveAttempt

@@ -8,7 +8,7 @@ from typing import Any, Literal
 from django.utils import timezone
 from django.utils.text import capfirst
 
-from registry.brokers.hazards import Answer, Hazard
+from registry.dead_letters.brokers.hazards import Answer, Hazard
 from registry.dead_letters.connecting.readers import Audience, OtherReader
 from registry.dead_letters.redrives.destination_plans import DestinationPlan
 from registry.dead_letters.redrives.round_trip import RoundTrip

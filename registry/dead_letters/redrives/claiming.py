@@ -9,8 +9,8 @@ from django.db import IntegrityError, transaction
 from django.db.models import Count, Exists, F, Max, OuterRef, Q, QuerySet, Value
 from django.utils import timezone
 
-from registry.brokers import OutgoingMessage
 from registry.dead_letters import ledger
+from registry.dead_letters.brokers import OutgoingMessage
 from registry.dead_letters.redrives import addressees, messages, same_events
 from registry.dead_letters.redrives.addressees import Addressee
 from registry.dead_letters.redrives.item_contents import Content

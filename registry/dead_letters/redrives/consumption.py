@@ -7,8 +7,8 @@ from django.db.models import BigIntegerField, OuterRef, Q, QuerySet, Subquery, V
 from django.db.models.functions import Coalesce
 from django.utils import timezone
 
-from registry.brokers import BrokerError, NoSuchQueue
-from registry.brokers.receipts import Evidence, Receipt, SentMessage
+from registry.dead_letters.brokers import BrokerError, NoSuchQueue
+from registry.dead_letters.brokers.receipts import Evidence, Receipt, SentMessage
 from registry.dead_letters.connecting import connections, places
 from registry.dead_letters.connecting.own_places import QueueFinder
 from registry.dead_letters.redrives import postponing, results

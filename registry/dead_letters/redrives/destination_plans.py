@@ -12,8 +12,8 @@ from django.db.models import Case, Count, Max, Min, Q, QuerySet, Value, When
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.brokers.hazards import Answer
 from registry.dead_letters import guarantees
+from registry.dead_letters.brokers.hazards import Answer
 from registry.dead_letters.collection import refreshing, rereading
 from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.readers import Audience

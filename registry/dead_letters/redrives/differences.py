@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from registry.brokers import BROKERS
-from registry.brokers.description import Difference, Resend
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.description import Difference, Resend
 from registry.dead_letters.content import flat_entries
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin

@@ -6,8 +6,8 @@ from typing import Any
 
 from django.db.models import Case, CharField, Exists, F, OuterRef, Q, QuerySet, Subquery, Value, When
 
-from registry.brokers import BROKERS
-from registry.brokers.hazards import Answer
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.hazards import Answer
 from registry.dead_letters.redrives import skipped_envelopes
 from registry.dead_letters.redrives.route import Clause, Route
 from registry.design.attached_files import compute_digest

@@ -8,9 +8,9 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 
-from registry.brokers import ATTEMPT, BROKERS, ELSEWHERE, MESSAGE_ID, Headers, OutgoingMessage, get_header
-from registry.brokers.nats_description import MAX_ID_LENGTH, NATS_ID
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import ATTEMPT, BROKERS, ELSEWHERE, MESSAGE_ID, Headers, OutgoingMessage, get_header
+from registry.dead_letters.brokers.nats_description import MAX_ID_LENGTH, NATS_ID
 from registry.dead_letters.content import conventions, envelopes, flat_entries, payloads, watermill_entries
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from registry.brokers import Broker, BrokerBusy, BrokerError
-from registry.brokers.hazards import Answer, Hazard
+from registry.dead_letters.brokers import Broker, BrokerBusy, BrokerError
+from registry.dead_letters.brokers.hazards import Answer, Hazard
 from registry.dead_letters.redrives.claiming import Claim
 from registry.models import RedriveJob
 from registry.services.validation import truncate

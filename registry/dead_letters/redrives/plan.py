@@ -10,8 +10,8 @@ from typing import Any
 
 from django.db.models import Count, QuerySet
 
-from registry.brokers.hazards import Answer
 from registry.dead_letters import edits, second_person
+from registry.dead_letters.brokers.hazards import Answer
 from registry.dead_letters.redrives import checks, deliveries, groups, holds, round_trip, targets
 from registry.dead_letters.redrives.checks import Check
 from registry.dead_letters.redrives.destination_plans import (

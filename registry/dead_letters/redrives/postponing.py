@@ -5,7 +5,7 @@ An SDK that can't reach its database moves each message to a wait queue, again a
 
 from django.utils import timezone
 
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.designs import list_naming_topics
 from registry.models import DeadLetterSource
 from registry.models.monitoring.messages import load_running_consumers

@@ -7,8 +7,8 @@ from functools import cached_property
 from django.db import transaction
 from django.db.models import Count, Max, QuerySet
 
-from registry.brokers import BROKERS
 from registry.dead_letters import destinations
+from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.own_places import QueueFinder, simplify
 from registry.dead_letters.content import payloads, suggestions

@@ -13,7 +13,7 @@ from datetime import datetime, timedelta
 from django.db.models import F, Q, QuerySet
 from django.utils import timezone
 
-from registry.brokers import BrokerError, BrokerMessage, UnsupportedOperation, get_header
+from registry.dead_letters.brokers import BrokerError, BrokerMessage, UnsupportedOperation, get_header
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import returns, settling
 from registry.dead_letters.redrives.messages import ROOT

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from registry.brokers import BROKERS, Broker, Mode, UnsupportedOperation
-from registry.brokers.receipts import TAKEN, Evidence, Receipt, SentMessage
+from registry.dead_letters.brokers import BROKERS, Broker, Mode, UnsupportedOperation
+from registry.dead_letters.brokers.receipts import TAKEN, Evidence, Receipt, SentMessage
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.own_places import QueueFinder, simplify
 from registry.dead_letters.failure_headers.retry_names import strip_topic_suffix

@@ -7,9 +7,9 @@ from django.db import models, transaction
 from django.db.models import Case, F, Q, QuerySet, Value, When
 from django.utils import timezone
 
-from registry.brokers import BROKERS
-from registry.brokers.receipts import Evidence, Receipt
 from registry.dead_letters import ledger
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.receipts import Evidence, Receipt
 from registry.dead_letters.redrives import postponing
 from registry.design.record.base import spell_duration
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob

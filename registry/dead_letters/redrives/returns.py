@@ -8,8 +8,8 @@ from django.db import transaction
 from django.db.models import Q, QuerySet
 from django.utils import timezone
 
-from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, Headers, get_header
 from registry.dead_letters import ledger
+from registry.dead_letters.brokers import ATTEMPT, BROKERS, BrokerMessage, Headers, get_header
 from registry.dead_letters.designs import to_broker_slug
 from registry.dead_letters.redrives import addressees, results
 from registry.dead_letters.redrives.messages import ROOT

@@ -7,7 +7,9 @@ from dataclasses import dataclass, field
 from django.db.models import QuerySet
 from django.utils import timezone
 
-from registry.brokers import (
+from registry.dead_letters import edits
+from registry.dead_letters.advice import STILL_FAILING
+from registry.dead_letters.brokers import (
     BROKERS,
     ELSEWHERE,
     Broker,
@@ -17,12 +19,10 @@ from registry.brokers import (
     SendingForbidden,
     get_header,
 )
-from registry.brokers.description import FailureRecord
-from registry.brokers.hazards import NO_HAZARD, Answer, Hazard, find_worst
-from registry.brokers.receipts import RouteTrace
-from registry.brokers.redis_streams_description import BODY, moves_body
-from registry.dead_letters import edits
-from registry.dead_letters.advice import STILL_FAILING
+from registry.dead_letters.brokers.description import FailureRecord
+from registry.dead_letters.brokers.hazards import NO_HAZARD, Answer, Hazard, find_worst
+from registry.dead_letters.brokers.receipts import RouteTrace
+from registry.dead_letters.brokers.redis_streams_description import BODY, moves_body
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.own_places import QueueFinder

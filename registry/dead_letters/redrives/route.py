@@ -13,7 +13,7 @@ from typing import Any
 from django.db.models import CharField, Func, Value
 from django.db.models.functions import Coalesce, Concat
 
-from registry.brokers import BROKERS
+from registry.dead_letters.brokers import BROKERS
 from registry.design.record import DesignRecord
 from registry.design.record.base import to_seconds
 from registry.design.record.contracts import Contract

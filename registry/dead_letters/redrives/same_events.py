@@ -4,7 +4,7 @@ from collections.abc import Hashable, Sequence
 
 from django.db.models import Q, QuerySet
 
-from registry.brokers import get_header
+from registry.dead_letters.brokers import get_header
 from registry.dead_letters.edits.validation import SOURCE
 from registry.dead_letters.redrives.item_contents import Content, decrypt_items
 from registry.models import DeadLetter, RedriveItem, RedriveJob

@@ -14,8 +14,8 @@ from datetime import timedelta
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 from django.utils import timezone
 
-from registry.brokers import Broker, BrokerBusy, BrokerError, SendingForbidden, SendStatus
 from registry.dead_letters import guarantees, restore_detection
+from registry.dead_letters.brokers import Broker, BrokerBusy, BrokerError, SendingForbidden, SendStatus
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content.payloads import PlainPayload, find_decryption_problem
 from registry.dead_letters.content.source_schemas import bind_mask

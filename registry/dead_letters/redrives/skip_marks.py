@@ -6,8 +6,8 @@ A group that no live record names never skips: it may be the failed group under 
 import json
 from collections.abc import Callable, Sequence
 
-from registry.brokers import Headers
-from registry.brokers.hazards import Answer
+from registry.dead_letters.brokers import Headers
+from registry.dead_letters.brokers.hazards import Answer
 from registry.dead_letters.connecting import places
 from registry.dead_letters.redrives.addressees import Addressee
 from registry.dead_letters.redrives.route import Route

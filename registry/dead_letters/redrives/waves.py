@@ -8,8 +8,8 @@ from django.db.models import Count, Max, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.brokers.receipts import Evidence
 from registry.dead_letters import reasons
+from registry.dead_letters.brokers.receipts import Evidence
 from registry.dead_letters.redrives import jobs, results, skipped_envelopes
 from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew

@@ -8,8 +8,8 @@ from django.utils import timezone
 
 from api.dead_letters.letters import FILTERS
 from api.dead_letters.shapes import Age
-from registry.brokers import BrokerMessage
 from registry.dead_letters import destinations, ledger
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.redrives import jobs, results, returns
 from registry.dead_letters.redrives.route import Route

@@ -6,9 +6,9 @@ import pytest
 import yaml
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
 from registry.configuration.dead_letters import SourceSettingsEntry
 from registry.dead_letters import sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.models import DeadLetterSource, Environment
 from registry.models.dead_letters.sources import CONVENTIONS

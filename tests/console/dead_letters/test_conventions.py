@@ -8,8 +8,8 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.content.masking import HIDDEN

@@ -6,8 +6,8 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, edits, failure_headers
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import earlier_messages, refreshing
 from registry.dead_letters.content import content_search, contents, credentials, payloads
 from registry.dead_letters.content.masking import HIDDEN

@@ -11,8 +11,8 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import ledger, sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import HIDDEN
 from registry.models import (

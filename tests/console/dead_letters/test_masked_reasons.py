@@ -19,8 +19,8 @@ from django.db import connection
 from django.urls import reverse
 from model_bakery import baker
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, bulk_actions, deleting, edits, ledger, reasons, retention
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import contents
 from registry.dead_letters.redrives import jobs, waves
 from registry.models import (

@@ -9,7 +9,7 @@ from bs4 import BeautifulSoup
 from django.core import mail
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives import jobs, reports
 from registry.models import Environment, Event, OutboxMessage
 from tests import letters

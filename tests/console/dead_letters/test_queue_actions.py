@@ -10,8 +10,8 @@ from django.db import connection
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, destinations, edits, retention
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import message_store
 from registry.dead_letters.content import contents
 from registry.dead_letters.redrives import jobs, results

@@ -5,7 +5,7 @@ import json
 import pytest
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import shared_values
 from tests import letters
 from tests.console.browsing import sign_in, text

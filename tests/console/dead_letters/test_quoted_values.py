@@ -10,8 +10,8 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, causes, edits
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import masking, payloads
 from registry.dead_letters.content.masking import HIDDEN

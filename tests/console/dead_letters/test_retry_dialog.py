@@ -7,8 +7,8 @@ from django.db.models import F
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers.rabbitmq_management import is_match
 from registry.dead_letters import actions, destinations, second_person
+from registry.dead_letters.brokers.rabbitmq_management import is_match
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob

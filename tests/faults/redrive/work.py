@@ -21,7 +21,7 @@ from django.conf import settings  # noqa: E402
 from django.db import InterfaceError, OperationalError, connection  # noqa: E402
 from integration_registry import Message, OfflineRegistry  # noqa: E402
 
-from registry.brokers import BrokerError  # noqa: E402
+from registry.dead_letters.brokers import BrokerError  # noqa: E402
 from registry.dead_letters.collection import collecting, leases  # noqa: E402
 from tests import background  # noqa: E402
 from tests.faults.redrive import world  # noqa: E402

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from registry.brokers import BROKERS
-from registry.brokers.rabbitmq_management import read_setting
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.rabbitmq_management import read_setting
 from registry.dead_letters.connecting import addresses
 from registry.models import Broker
 from server.places import PROJECT

@@ -9,8 +9,8 @@ from collections import defaultdict
 import pytest
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, causes, sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.failure_headers import Failure, compute_group_key, find_root_error
 from registry.dead_letters.redrives.selector import Selector

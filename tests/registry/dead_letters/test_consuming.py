@@ -11,8 +11,8 @@ import pytest
 from django.db import DataError
 from django.utils import timezone
 
-from registry.brokers import QueueAddress
-from registry.brokers.rabbitmq import RabbitMQ
+from registry.dead_letters.brokers import QueueAddress
+from registry.dead_letters.brokers.rabbitmq import RabbitMQ
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person

@@ -5,8 +5,8 @@ from functools import partial
 import pytest
 from cryptography.fernet import Fernet
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, edits, sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import content_export, content_search, payloads
 from registry.models import DeadLetter, DeadLetterSource, Event
 from registry.support.errors import Conflict, Invalid, NotAllowed

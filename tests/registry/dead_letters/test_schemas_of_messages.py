@@ -8,8 +8,8 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import design_sync, edits
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing, schema_fetching
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import contents, payloads

@@ -4,7 +4,7 @@ import pytest
 from botocore.loaders import Loader
 from botocore.regions import EndpointResolver
 
-from registry.brokers.sqs_description import find_region
+from registry.dead_letters.brokers.sqs_description import find_region
 
 
 @pytest.mark.parametrize("partition", ["aws", "aws-cn", "aws-us-gov"])

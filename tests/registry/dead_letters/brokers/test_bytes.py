@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from registry import brokers
-from registry.brokers import Broker, BrokerMessage, QueueAddress, connect
+from registry.dead_letters import brokers
+from registry.dead_letters.brokers import Broker, BrokerMessage, QueueAddress, connect
 from registry.dead_letters.collection import collecting
 from registry.models import DeadLetter, Environment, Integration, Person
 from tests import letters
@@ -28,7 +28,7 @@ LOGS = ["redis-streams", "nats"]
 @pytest.fixture
 def world(urls: dict[object, str], request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
     world_class, server, module = WORLDS[request.param]
-    monkeypatch.setattr(f"registry.brokers.{module}.MAX_BYTES", MAX_SIZE)
+    monkeypatch.setattr(f"registry.dead_letters.brokers.{module}.MAX_BYTES", MAX_SIZE)
     broker_world = world_class(urls[server])
     yield broker_world
     broker_world.close()
@@ -95,7 +95,7 @@ def test_redis_transfers_little_more_than_the_byte_limit(
     world: RedisStreamsWorld, place: QueueAddress, broker: Broker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     max_bytes = 400_000
-    monkeypatch.setattr("registry.brokers.redis_streams.MAX_BYTES", max_bytes)
+    monkeypatch.setattr("registry.dead_letters.brokers.redis_streams.MAX_BYTES", max_bytes)
     world.put(place, *[(b"x" * 100_000, (), None, "")] * 40)
     before: Any = world.client.info("stats")
     assert len(broker.peek("", 500).messages) == 4

@@ -6,8 +6,8 @@ from uuid import uuid4
 import confluent_kafka.admin
 import pytest
 
-from registry.brokers import QueueAddress, connect, kafka
 from registry.dead_letters import edits
+from registry.dead_letters.brokers import QueueAddress, connect, kafka
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.dead_letters.redrives.holds import Hold

@@ -7,7 +7,8 @@ from struct import pack
 
 import pytest
 
-from registry.brokers import (
+from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import (
     BROKERS,
     Broker,
     BrokerError,
@@ -27,7 +28,6 @@ from registry.brokers import (
     rabbitmq,
     to_text,
 )
-from registry.dead_letters import failure_headers
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.broker_kinds import QUEUES, WORLDS
 from tests.registry.dead_letters.brokers.worlds import (

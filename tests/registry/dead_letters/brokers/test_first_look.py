@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from registry.brokers import BrokerError, ListedQueue, QueueAddress, delivery_limits
+from registry.dead_letters.brokers import BrokerError, ListedQueue, QueueAddress, delivery_limits
 from registry.dead_letters.collection import first_look
 from registry.dead_letters.connecting import connections, places
 from registry.models import Event, Team

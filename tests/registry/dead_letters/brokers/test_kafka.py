@@ -12,9 +12,18 @@ import confluent_kafka.admin
 import pytest
 from confluent_kafka import Producer
 
-from registry.brokers import ATTEMPT, ELSEWHERE, Broker, OutgoingMessage, QueueAddress, SendStatus, connect, kafka
-from registry.brokers.receipts import Evidence, SentMessage
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import (
+    ATTEMPT,
+    ELSEWHERE,
+    Broker,
+    OutgoingMessage,
+    QueueAddress,
+    SendStatus,
+    connect,
+    kafka,
+)
+from registry.dead_letters.brokers.receipts import Evidence, SentMessage
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, wait_until
 

@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka import Consumer, TopicPartition
 from nats.js.api import ConsumerConfig
 
-from registry.brokers import Broker, NoSuchQueue, QueueAddress, connect
+from registry.dead_letters.brokers import Broker, NoSuchQueue, QueueAddress, connect
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, NatsWorld, QuorumWorld, RedisStreamsWorld, World
 

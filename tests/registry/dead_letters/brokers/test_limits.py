@@ -9,10 +9,10 @@ import pytest
 import redis
 from nats.js.api import ConsumerConfig, StreamConfig
 
-from registry.brokers import BrokerBusy, OutgoingMessage, QueueAddress, connect, rabbitmq_limits
-from registry.brokers.rabbitmq_management import Management
-from registry.brokers.rabbitmq_receipts import QueueState, record_counts, record_run
-from registry.brokers.receipts import Evidence, SentMessage
+from registry.dead_letters.brokers import BrokerBusy, OutgoingMessage, QueueAddress, connect, rabbitmq_limits
+from registry.dead_letters.brokers.rabbitmq_management import Management
+from registry.dead_letters.brokers.rabbitmq_receipts import QueueState, record_counts, record_run
+from registry.dead_letters.brokers.receipts import Evidence, SentMessage
 from tests.registry.dead_letters.brokers import servers, worlds
 
 pytestmark = pytest.mark.brokers

@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 from nats.js.api import ConsumerConfig, StreamConfig
 
-from registry.brokers import (
+from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import (
     ELSEWHERE,
     Broker,
     NoSuchQueue,
@@ -21,7 +22,6 @@ from registry.brokers import (
     connect,
     nats,
 )
-from registry.dead_letters import failure_headers
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Environment, Integration, Person

@@ -13,7 +13,7 @@ import pytest
 from django.db import OperationalError, connection
 from django.utils import timezone
 
-from registry.brokers import BrokerError, QueueAddress
+from registry.dead_letters.brokers import BrokerError, QueueAddress
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import payloads

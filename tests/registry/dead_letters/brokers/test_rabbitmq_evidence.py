@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 
-from registry.brokers import rabbitmq_receipts
+from registry.dead_letters.brokers import rabbitmq_receipts
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import consumption, results
 from registry.models import Broker, DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem

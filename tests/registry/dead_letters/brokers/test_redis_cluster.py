@@ -7,7 +7,15 @@ from pathlib import Path
 import pytest
 import redis
 
-from registry.brokers import BrokerBusy, BrokerError, NoSuchQueue, OutgoingMessage, QueueAddress, SendStatus, connect
+from registry.dead_letters.brokers import (
+    BrokerBusy,
+    BrokerError,
+    NoSuchQueue,
+    OutgoingMessage,
+    QueueAddress,
+    SendStatus,
+    connect,
+)
 from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
@@ -59,7 +67,7 @@ def test_stream_on_another_node_reports_that_node(nodes: list[redis.Redis]) -> N
     "command", ["CONFIG SET maxmemory 1", "CONFIG SET min-replicas-to-write 1", "CLIENT PAUSE 5000 WRITE"]
 )
 def test_redis_that_takes_no_writes_causes_a_wait(nodes, command, monkeypatch) -> None:
-    monkeypatch.setattr("registry.brokers.redis_streams.TIMEOUT_S", 1)
+    monkeypatch.setattr("registry.dead_letters.brokers.redis_streams.TIMEOUT_S", 1)
     nodes[0].xadd("orders.dead", {"body": "1"})
     port = nodes[0].connection_pool.connection_kwargs["port"]
     broker = connect("redis-streams", QueueAddress(f"redis://127.0.0.1:{port}/0", "orders.dead"))

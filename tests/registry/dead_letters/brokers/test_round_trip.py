@@ -15,8 +15,8 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from nats.js.api import StreamConfig
 
-from registry.brokers import BrokerMessage, QueueAddress
 from registry.dead_letters import actions
+from registry.dead_letters.brokers import BrokerMessage, QueueAddress
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.holds import Hold

@@ -14,7 +14,7 @@ from django.urls import reverse
 from django.utils import timezone
 from integration_registry import Registry, Unprocessable, schema
 
-from registry.brokers import BROKERS, sqs_receipts
+from registry.dead_letters.brokers import BROKERS, sqs_receipts
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import results, sending
 from registry.models import DeadLetter, Environment, RedriveItem, RedriveJob

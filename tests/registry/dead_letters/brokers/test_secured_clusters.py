@@ -18,8 +18,8 @@ from urllib.parse import parse_qsl, urlsplit
 import pika
 import pytest
 
-from registry.brokers import OutgoingMessage, QueueAddress, SendStatus
-from registry.brokers.kafka_login import sign_msk_token
+from registry.dead_letters.brokers import OutgoingMessage, QueueAddress, SendStatus
+from registry.dead_letters.brokers.kafka_login import sign_msk_token
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_routes
@@ -134,7 +134,7 @@ def test_kafka_with_a_private_authority_and_client_certificates(
 def test_kafka_names_a_wrong_scheme_password_or_permission(
     kafka: dict[str, str], check: Check, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.brokers.kafka.METADATA_WAITS_S", (1,))
+    monkeypatch.setattr("registry.dead_letters.brokers.kafka.METADATA_WAITS_S", (1,))
     assert "Begin its URL with kafkas://" in check("kafka", f"kafka://{kafka['tls']}")
     assert "doesn't answer with TLS" in check("kafka", f"kafkas://{kafka['plain']}")
     monkeypatch.undo()

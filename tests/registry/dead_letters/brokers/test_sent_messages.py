@@ -12,7 +12,8 @@ import pytest
 from botocore.stub import Stubber
 from confluent_kafka import Consumer, TopicPartition
 
-from registry.brokers import (
+from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers import (
     ATTEMPT,
     Broker,
     BrokerBusy,
@@ -22,10 +23,9 @@ from registry.brokers import (
     UnsupportedOperation,
     connect,
 )
-from registry.brokers.base import LogBroker
-from registry.brokers.receipts import Evidence, SentMessage
-from registry.brokers.sqs import SQS
-from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers.base import LogBroker
+from registry.dead_letters.brokers.receipts import Evidence, SentMessage
+from registry.dead_letters.brokers.sqs import SQS
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import (
     ClassicWorld,

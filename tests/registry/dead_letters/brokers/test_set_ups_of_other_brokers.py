@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 
 @pytest.mark.parametrize("ending", ["", ".fifo"])
 def test_sqs(scenario, urls, monkeypatch, ending):
-    monkeypatch.setattr("registry.brokers.sqs_receipts.COUNT_DELAY", timedelta(seconds=1))
+    monkeypatch.setattr("registry.dead_letters.brokers.sqs_receipts.COUNT_DELAY", timedelta(seconds=1))
     monkeypatch.setattr("registry.dead_letters.redrives.results.STEADY_TIME", timedelta(seconds=1))
     monkeypatch.setenv("LIVE_PER_SECOND", "1")
     with scenario.run_consumers(build_python_command("with_boto3"), urls[servers.run_sqs], ending):

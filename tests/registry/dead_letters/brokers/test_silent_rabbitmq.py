@@ -7,7 +7,7 @@ from contextlib import closing, suppress
 
 import pytest
 
-from registry.brokers import QueueAddress, Unreachable, connect, rabbitmq
+from registry.dead_letters.brokers import QueueAddress, Unreachable, connect, rabbitmq
 from tests.registry.dead_letters.brokers import lines, servers, worlds
 
 pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]

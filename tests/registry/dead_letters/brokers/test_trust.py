@@ -13,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from registry.brokers import BrokerError, NoSuchQueue, QueueAddress, Unreachable, connect
+from registry.dead_letters.brokers import BrokerError, NoSuchQueue, QueueAddress, Unreachable, connect
 from registry.dead_letters.connecting import connections
 from registry.models import Environment, Integration
 from tests import letters

@@ -7,7 +7,16 @@ from typing import Any
 
 import pytest
 
-from registry.brokers import OutgoingMessage, QueueAddress, QueueBusy, SendStatus, Unreachable, connect, nats, rabbitmq
+from registry.dead_letters.brokers import (
+    OutgoingMessage,
+    QueueAddress,
+    QueueBusy,
+    SendStatus,
+    Unreachable,
+    connect,
+    nats,
+    rabbitmq,
+)
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.lines import run_failing_proxy
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World

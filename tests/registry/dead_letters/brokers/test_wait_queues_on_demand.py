@@ -9,8 +9,8 @@ from contextlib import closing
 import pika
 import pytest
 
-from registry.brokers.rabbitmq import RabbitMQ
 from registry.dead_letters import destinations
+from registry.dead_letters.brokers.rabbitmq import RabbitMQ
 from registry.dead_letters.collection import collecting
 from registry.models import DeadLetterSource, Environment
 from tests import letters

@@ -21,7 +21,7 @@ import redis
 from confluent_kafka import Consumer, Producer, TopicPartition
 from nats.js.api import StreamConfig
 
-from registry.brokers import Headers, OutgoingMessage, QueueAddress, to_text
+from registry.dead_letters.brokers import Headers, OutgoingMessage, QueueAddress, to_text
 from tests.registry.dead_letters.brokers.servers import MAX_BYTES
 
 Message = tuple[bytes, Headers, bytes | None, str]

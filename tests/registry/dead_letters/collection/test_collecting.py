@@ -17,9 +17,9 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.brokers import BrokerMessage
-from registry.brokers.base import REDIS_FIELDS
 from registry.dead_letters import ledger, sources
+from registry.dead_letters.brokers import BrokerMessage
+from registry.dead_letters.brokers.base import REDIS_FIELDS
 from registry.dead_letters.collection import collecting, leases, message_store, parsing, refreshing
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import payloads

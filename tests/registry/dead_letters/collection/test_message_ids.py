@@ -6,8 +6,8 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.brokers import BROKERS, BrokerMessage, amqp_messages, get_header
 from registry.dead_letters import edits
+from registry.dead_letters.brokers import BROKERS, BrokerMessage, amqp_messages, get_header
 from registry.dead_letters.collection import parsing, refreshing
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.payloads import PlainPayload

@@ -9,7 +9,7 @@ import pytest
 import redis
 from django.conf import settings
 
-from registry.brokers import BROKERS, BrokerError, Unreachable
+from registry.dead_letters.brokers import BROKERS, BrokerError, Unreachable
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.broker_networks import BlockedConnectionError
 from registry.models import Broker, Environment, Event, Person

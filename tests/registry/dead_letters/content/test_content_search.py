@@ -6,8 +6,8 @@ import json
 import pytest
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import content_search, payloads
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import Environment, LetterSearch

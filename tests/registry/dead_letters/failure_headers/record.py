@@ -16,9 +16,8 @@ from typing import Any
 import boto3
 import pika
 
-from registry import brokers
-from registry.brokers import BrokerMessage, QueueAddress
-from registry.dead_letters import failure_headers
+from registry.dead_letters import brokers, failure_headers
+from registry.dead_letters.brokers import BrokerMessage, QueueAddress
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.failure_headers import samples
 

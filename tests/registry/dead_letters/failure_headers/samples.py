@@ -6,7 +6,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from registry.brokers.base import Headers, Value
+from registry.dead_letters.brokers.base import Headers, Value
 
 FOLDER = Path(__file__).parent / "samples"
 

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.brokers.base import Headers, Value
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers.base import Headers, Value
 from registry.dead_letters.failure_headers import FAMILIES, compute_group_key, normalize
 from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.failure_headers.record import serialize_failure

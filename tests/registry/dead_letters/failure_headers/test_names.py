@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from registry.brokers.base import Headers, Value
 from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers.base import Headers, Value
 from registry.dead_letters.failure_headers import explain_reason
 from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.failure_headers.record import serialize_failure

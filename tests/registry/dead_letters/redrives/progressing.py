@@ -5,7 +5,7 @@ from datetime import timedelta
 
 from django.db.models import F
 
-from registry.brokers import BrokerMessage, Headers
+from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.redrives import gathering, leases
 from registry.models import RedriveAttempt, RedriveItem, RedriveJob
 from tests import background

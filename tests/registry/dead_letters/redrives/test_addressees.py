@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.brokers import MESSAGE_ID
+from registry.dead_letters.brokers import MESSAGE_ID
 from registry.dead_letters.failure_headers.hops import read_hops
 from registry.dead_letters.origins import Destination, choose_destination
 from registry.dead_letters.redrives import jobs, returns, sending

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry.brokers import Broker
 from registry.dead_letters import edits
+from registry.dead_letters.brokers import Broker
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, leases, recovery, returns, sending, settling
 from registry.dead_letters.redrives.claiming import Claim

@@ -9,8 +9,8 @@ import pytest
 from django.conf import settings
 from django.utils import timezone
 
-from registry.brokers import Broker
 from registry.dead_letters import actions, ledger
+from registry.dead_letters.brokers import Broker
 from registry.dead_letters.redrives import claiming, gathering, jobs, leases, recovery, sending, settling, waves
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease

@@ -14,9 +14,9 @@ from django.db import connection, transaction
 from django.utils import timezone
 from model_bakery import baker
 
-from registry.brokers import BROKERS, redis_streams
-from registry.brokers.receipts import RouteTrace
 from registry.dead_letters import edits
+from registry.dead_letters.brokers import BROKERS, redis_streams
+from registry.dead_letters.brokers.receipts import RouteTrace
 from registry.dead_letters.redrives import deliveries
 from registry.models import Broker, Environment, Instance, ProcessTotal, RedriveJob, System
 from tests import letters

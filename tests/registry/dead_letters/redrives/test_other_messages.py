@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from registry.brokers import BROKERS
-from registry.brokers.hazards import Answer, Hazard
-from registry.brokers.redis_streams import RedisStreams
+from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.brokers.hazards import Answer, Hazard
+from registry.dead_letters.brokers.redis_streams import RedisStreams
 from registry.dead_letters.redrives import sending
 from registry.dead_letters.redrives.holds import Hold
 from registry.models import Environment, RedriveJob

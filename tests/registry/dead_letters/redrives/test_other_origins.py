@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from django.urls import reverse
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, bulk_actions, edits, sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import destination_plans, jobs, returns

@@ -7,7 +7,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry import brokers
+from registry.dead_letters import brokers
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import jobs, leases, sending
 from registry.dead_letters.redrives.plan import make_plan

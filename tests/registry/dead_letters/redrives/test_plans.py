@@ -10,7 +10,7 @@ from django.db import connection
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
-from registry.brokers.base import ELSEWHERE
+from registry.dead_letters.brokers.base import ELSEWHERE
 from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import checks, jobs
 from registry.dead_letters.redrives.destination_plans import Forbidden, Overtaken, plan_destination

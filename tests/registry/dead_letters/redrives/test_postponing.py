@@ -4,7 +4,7 @@ import pytest
 from django.utils import timezone
 from model_bakery import baker
 
-from registry.brokers.receipts import TAKEN
+from registry.dead_letters.brokers.receipts import TAKEN
 from registry.dead_letters.redrives import consumption, jobs, postponing, results
 from registry.models import Broker, DeadLetterSource, IndexedTopic, Instance, RedriveJob, System
 from registry.models.monitoring.traffic import ProcessTotal

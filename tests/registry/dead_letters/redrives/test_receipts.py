@@ -1,7 +1,7 @@
 """When a broker's answer doesn't show that a message was taken."""
 
-from registry.brokers.rabbitmq_management import LIVE_COUNTS
 from registry.dead_letters import destinations, sources
+from registry.dead_letters.brokers.rabbitmq_management import LIVE_COUNTS
 from registry.dead_letters.redrives import consumption
 from registry.models import RedriveItem, Team
 from tests import letters

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from registry.brokers import QueueAddress
+from registry.dead_letters.brokers import QueueAddress
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import jobs, sending

@@ -6,7 +6,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives import waves
 from registry.models import DeadLetterSource, Event, Notice, OutboxMessage, Person
 from registry.services.audit import chat_messages

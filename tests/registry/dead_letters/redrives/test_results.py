@@ -4,9 +4,9 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.brokers import ATTEMPT, BrokerMessage
-from registry.brokers.receipts import Evidence, Receipt
 from registry.dead_letters import retention
+from registry.dead_letters.brokers import ATTEMPT, BrokerMessage
+from registry.dead_letters.brokers.receipts import Evidence, Receipt
 from registry.dead_letters.redrives import jobs, results, returns, waves
 from registry.models import DeadLetterSource, RedriveJob
 from registry.support.errors import NotAllowed

@@ -7,8 +7,8 @@ import pytest
 from django.utils import timezone
 
 from console.dead_letters import statuses
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions, causes, ledger, waiting_sources
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending, settling
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person, RedriveJob

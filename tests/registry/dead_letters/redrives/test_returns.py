@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.brokers import BrokerMessage
 from registry.dead_letters import actions
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import gathering, jobs, leases, recovery, results, returns, sending, settling, waves
 from registry.dead_letters.redrives.returns import NO_LINEAGE, Lineage

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives import consumption, read_back, returns, sending
 from registry.models import Environment, RedriveAttempt, RedriveItem
 from tests import letters

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.brokers import ELSEWHERE
 from registry.dead_letters import actions, edits
+from registry.dead_letters.brokers import ELSEWHERE
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import claiming, gathering, jobs, leases, results, sending
 from registry.dead_letters.redrives.selector import Selector

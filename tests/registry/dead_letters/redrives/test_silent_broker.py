@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.brokers import BrokerError
+from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import consumption, waves
 from registry.inbox import tasks

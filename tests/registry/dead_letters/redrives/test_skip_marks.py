@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from registry.brokers import redis_streams
-from registry.brokers.hazards import Answer, Hazard
 from registry.dead_letters import edits
+from registry.dead_letters.brokers import redis_streams
+from registry.dead_letters.brokers.hazards import Answer, Hazard
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetter, Environment, IndexedTopic
 from tests import letters

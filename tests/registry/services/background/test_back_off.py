@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from registry import brokers
+from registry.dead_letters import brokers
 from registry.dead_letters.connecting import connections
 from registry.services.background import back_off, turns
 from tests import letters

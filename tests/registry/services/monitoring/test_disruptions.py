@@ -11,7 +11,7 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry import tasks
-from registry.brokers import BrokerMessage
+from registry.dead_letters.brokers import BrokerMessage
 from registry.formats.monitoring.routing_tree import parse_routes
 from registry.models import (
     Alertmanager,
