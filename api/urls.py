@@ -6,7 +6,6 @@ from api import about, audit, converters, directions, me, openapi, problems, sea
 from api.authoring import (
     attachments,
     descriptions,
-    exports,
     findings,
     followed_sources,
     imports,
@@ -20,6 +19,7 @@ from api.catalog import topics
 from api.change_sets import change_sets
 from api.configuration import entries, files, personal_tokens
 from api.dead_letters import letters
+from api.exporting import exports
 from api.guide import pages
 from api.live import (
     instances,

@@ -28,7 +28,6 @@ from console.authoring import (
     descriptions,
     difference,
     drafts_aside,
-    exports,
     followed_sources,
     history,
     integrations,
@@ -83,6 +82,7 @@ from console.dead_letters import (
 from console.document import page as document
 from console.document.editing import form_views, prose_views, script_views
 from console.document.editing import history as draft_history
+from console.exporting import exports
 from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports

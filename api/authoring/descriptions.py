@@ -12,10 +12,10 @@ from rest_framework.request import Request
 from api import query_params
 from api.auth import get_person
 from api.authoring import imports
-from api.authoring.exports import FormatFromPath
 from api.authoring.record_responses import NOT_COMPARED, list_rewordings, serialize_effects
 from api.authoring.shapes import Effect
 from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
+from api.exporting.exports import FormatFromPath
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions

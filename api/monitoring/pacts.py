@@ -8,7 +8,7 @@ from api import query_params
 from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
-from registry.formats.exporters.pact import PactFile, build_pacts
+from registry.exporting.pact import PactFile, build_pacts
 from registry.models import Version
 
 VERSION = (query_parameter("version", "A version such as 1.2, or draft or in-force. Default: the newest"),)

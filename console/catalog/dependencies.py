@@ -7,7 +7,7 @@ from typing import Literal
 from registry.design.flow_sentences import EVENTS, SAGA
 from registry.design.flows import Flow, trace_flow, trace_message, trace_parties
 from registry.design.record import labels
-from registry.formats.exporters.maps import Agreement
+from registry.exporting.maps import Agreement
 
 
 @dataclass(frozen=True, slots=True, eq=False)

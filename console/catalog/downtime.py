@@ -19,8 +19,8 @@ from registry.design.record.contracts import Contract
 from registry.design.record.overview import Overview
 from registry.design.record.pointers import format_key_step
 from registry.design.record.sla import ServiceLevels
-from registry.formats.exporters.maps import Agreement, build_graph, find_blast_radius
-from registry.formats.exporters.maps.graph import LEVELS, get_topic_key
+from registry.exporting.maps import Agreement, build_graph, find_blast_radius
+from registry.exporting.maps.graph import LEVELS, get_topic_key
 from registry.models import Environment, Revision, System, contacts, map_rows, mentions
 from registry.models.authoring.stages import is_unsigned_version
 from registry.models.live_periods import select_environment_names

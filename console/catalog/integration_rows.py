@@ -11,8 +11,8 @@ from console.catalog.states import State, States, decide_without_flows
 from console.lists.flow_lines import render_sentence
 from registry.design.flow_sentences import FlowSentence, Route, describe_flows
 from registry.design.quantities.plurals import join_words
-from registry.formats.exporters.maps import Agreement
-from registry.formats.exporters.maps.graph import max_criticality
+from registry.exporting.maps import Agreement
+from registry.exporting.maps.graph import max_criticality
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from django.db.models import Max, Q
 
-from registry.formats.exporters.maps import Graph, Link, MapNode, Need
+from registry.exporting.maps import Graph, Link, MapNode, Need
 from registry.models import Observation
 from registry.models import map_rows as rows
 from registry.models.map_rows import MapFilters

@@ -20,7 +20,7 @@ from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.base import is_slug
 from registry.design.record.overview import Criticality, IntegrationType
-from registry.formats.exporters.maps import LayoutError, LayoutTimeout, Status, write_map_mermaid
+from registry.exporting.maps import LayoutError, LayoutTimeout, Status, write_map_mermaid
 from registry.models import Environment, Integration, Person, System, Team
 from registry.models.map_rows import MapFilters
 from registry.support.shortening import shorten

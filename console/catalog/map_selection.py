@@ -9,7 +9,7 @@ from console.catalog.integration_rows import Row, build_rows
 from console.catalog.map_states import MapStates
 from console.catalog.map_views import build_url
 from registry.design.flow_sentences import FlowSentence
-from registry.formats.exporters.maps import Graph, MapNode
+from registry.exporting.maps import Graph, MapNode
 
 
 @dataclass(frozen=True, slots=True)

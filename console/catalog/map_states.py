@@ -5,7 +5,7 @@ from itertools import chain
 
 from console.catalog.dependencies import Dependency, list_dependencies
 from console.catalog.states import NOT_MEASURED, State, States, decide_without_flows
-from registry.formats.exporters.maps import Graph, Link, MapNode
+from registry.exporting.maps import Graph, Link, MapNode
 
 NO_DESIGN = State("unknown", "Without a design")
 

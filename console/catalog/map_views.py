@@ -11,7 +11,7 @@ from django.urls import reverse
 from registry.access import scoping
 from registry.design.attached_files import compute_digest
 from registry.design.record.base import is_slug
-from registry.formats.exporters.maps import (
+from registry.exporting.maps import (
     Agreement,
     Graph,
     Layout,

@@ -11,7 +11,7 @@ from django.utils.safestring import SafeString
 from console.catalog.dependencies import Dependency, list_dependencies
 from console.templatetags.cards import MARKS
 from registry.design.quantities.plurals import join_words
-from registry.formats.exporters.maps import Agreement
+from registry.exporting.maps import Agreement
 from registry.models import Integration
 from registry.services.monitoring import outages
 from registry.services.monitoring.promises.condition import Condition

@@ -14,7 +14,7 @@ from console.lists import list_pages
 from console.lists.listings import SYSTEMS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.formats.exporters.maps import Agreement
+from registry.exporting.maps import Agreement
 from registry.models import (
     IndexedParty,
     IndexedSystem,

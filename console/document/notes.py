@@ -7,7 +7,7 @@ from django.urls import reverse
 from django.utils.safestring import SafeString
 
 from registry.design.record.notes import Attachment
-from registry.formats.exporters.note_html import render_note
+from registry.exporting.note_html import render_note
 
 
 def note_html(text: str | None, attachments: Iterable[Attachment], heading_level: int = 4) -> SafeString:

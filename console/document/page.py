@@ -9,17 +9,18 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
 from console.accounts.session import get_next_page
-from console.authoring import descriptions, exports, presence
+from console.authoring import descriptions, presence
 from console.current_user import get_user
 from console.document.links import build_section_url
 from console.document.version_view import VersionView
+from console.exporting import exports
 from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import scoping
 from registry.document.block_form import BlockForm
 from registry.document.reading.assembling import draw_document
-from registry.formats.exporters.html_page import build_page_css
+from registry.exporting.html_page import build_page_css
 from registry.models import Integration, Review, Revision, SignOff, Version, to_version
 from registry.models.review.reviews import list_document_roles
 from registry.services.authoring import revisions

@@ -22,7 +22,7 @@ from registry.document.document_view import ByBlock
 from registry.document.nodes import Node
 from registry.document.offers import BlockOffer, find_offer
 from registry.document.reading.live_values import LiveDifferences, load_differences
-from registry.formats.exporters.pact import build_pacts
+from registry.exporting.pact import build_pacts
 from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
 from registry.services.authoring import revisions

@@ -21,7 +21,7 @@ from console.requests import PageRequest
 from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.record import DesignRecord
 from registry.document.pickers import load_names
-from registry.formats.exporters.topology import LiveState, render_topology_svg
+from registry.exporting.topology import LiveState, render_topology_svg
 from registry.models import Environment, Integration, Observation, Release, Review, Revision, SignOff
 from registry.models.contacts import Contact, list_contacts, list_further_contacts
 from registry.models.monitoring.health import Health

@@ -13,7 +13,7 @@ from django.utils import timezone
 from console.current_user import get_user
 from console.lists.listings import CUSTOM_PREFIX, INTEGRATIONS, ListQuery
 from console.requests import PageRequest
-from registry.formats.exporters import csv_rows
+from registry.exporting import csv_rows
 from registry.models import Integration, LivePeriod
 from registry.models.authoring.integration_filters import select_periods_on
 from registry.models.live.versions import load_live_versions

@@ -23,7 +23,7 @@ from registry.document.nodes import Node
 from registry.document.note_places import PlacedNotes, place_notes
 from registry.document.offers import BlockOffer
 from registry.document.pickers import Names
-from registry.formats.exporters import note_html
+from registry.exporting import note_html
 from registry.models import Environment
 from registry.models.contacts import Contact
 from registry.services.monitoring.promises.promise import Promise

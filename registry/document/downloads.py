@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from registry.design.record import DesignRecord
-from registry.formats.exporters import CannotExport, Exporter, File
-from registry.formats.exporters.printing.blocks import Block
+from registry.exporting import CannotExport, Exporter, File
+from registry.exporting.printing.blocks import Block
 from registry.models import Version
 from registry.services.authoring.exports import build_cover
 from registry.support.errors import Conflict

@@ -12,8 +12,8 @@ from django.db import connection
 from django.db.models import Exists, F, FilteredRelation, JSONField, OuterRef, Q, QuerySet
 
 from registry.design.needs import POSSIBLE_READER, Involvement
-from registry.formats.exporters.maps import Agreement, Contract, Event, Party, ServingEnvironment, System, Topic
-from registry.formats.exporters.maps.graph import UNSIGNED
+from registry.exporting.maps import Agreement, Contract, Event, Party, ServingEnvironment, System, Topic
+from registry.exporting.maps.graph import UNSIGNED
 from registry.support.shortening import shorten, widen
 
 from . import catalog

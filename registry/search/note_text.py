@@ -5,7 +5,7 @@ import re
 from functools import lru_cache
 
 from registry.design import secret_text
-from registry.formats.exporters.note_html import render_note
+from registry.exporting.note_html import render_note
 
 _LINK_TARGET = re.compile(r'<a href="([^"]*)"')
 _INLINE_TAG = re.compile(r"</?(?:a|b|code|del|em|i|ins|kbd|mark|s|span|strong|sub|sup|u)\b[^>]*>")

@@ -3,8 +3,8 @@
 from dataclasses import replace
 from urllib.parse import quote
 
+from registry.exporting import EXPORTERS
 from registry.formats.dialects import DIALECTS
-from registry.formats.exporters import EXPORTERS
 from registry.formats.monitoring import RENDERINGS
 from registry.models import System
 from registry.services import obstacles, outbox

@@ -33,7 +33,7 @@ EXCEPTIONS = {
     "console/catalog/map_page.py MAX_CHOICES": "suggestions of a field that takes any name",
     "console/problems/side_lists.py MAX_TEAMS": "the same",
     "console/problems/outage_cards.py MAX_CALLERS": "only buttons; each caller is listed, with a link",
-    "registry/formats/exporters/maps/picture.py MAX_NAME_LINES": "the last line takes the rest of the name",
+    "registry/exporting/maps/picture.py MAX_NAME_LINES": "the last line takes the rest of the name",
     "registry/dead_letters/bulk_actions.py MAX_AT_ONCE": "the size of a batch, which can't be 0",
     "registry/dead_letters/redrives/destination_plans.py MAX_LETTERS": "a larger redrive is refused",
     "registry/dead_letters/redrives/proposals.py MAX_LETTERS": "the plan refuses a larger redrive",
@@ -85,7 +85,7 @@ def test_code_that_cuts_a_list_looks_at_the_rest():
         "api",
         "registry/document",
         "registry/inbox",
-        "registry/formats/exporters",
+        "registry/exporting",
         "registry/services/notifications",
     )
     silent = {f"{path} {limit}" for path, tree in modules for limit in find_silent_cuts(tree)}
@@ -133,7 +133,7 @@ def find_urls_by_limit(client, urls):
         "registry/models",
         "registry/services",
         "registry/search",
-        "registry/formats/exporters",
+        "registry/exporting",
     )
     limits_by_file = {str(PROJECT / path): list_limits(tree) for path, tree in iter_modules(*folders)}
     urls_by_limit: dict[tuple[str, str], list[str]] = defaultdict(list)

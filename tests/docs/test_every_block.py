@@ -9,7 +9,7 @@ from tests.docs.blocks import BLOCKS, find_block, split_commands
 TESTED_ELSEWHERE = {
     "tests/api/live/envoy.py": [find_block("services/generated-files.md", "dynamic_resources")],
     "tests/api/test_service_developer.py": [find_block("services/rest.md", "def follow(")],
-    "tests/registry/formats/exporters/test_pact.py": [find_block("services/test.md", "Verifier")],
+    "tests/registry/exporting/test_pact.py": [find_block("services/test.md", "Verifier")],
     "tests/sdk/graphql/test_stock_clients.py": [block for block in BLOCKS if block.page == "design/graphql.md"],
     "tests/sdk/test_installing.py": [block for block in BLOCKS if block.page == "services/install.md"],
     "tests/sdk/test_kubernetes.py": [find_block("services/connect.md", "kind: Pod")],

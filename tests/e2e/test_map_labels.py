@@ -9,8 +9,8 @@ from playwright.sync_api import Browser
 
 from console.catalog.map_views import MAX_DRAWN_SYSTEMS
 from console.catalog.states import State
-from registry.formats.exporters import maps
-from registry.formats.exporters.maps import Agreement, Contract, Event, Graph, Layout, Status, System, Topic
+from registry.exporting import maps
+from registry.exporting.maps import Agreement, Contract, Event, Graph, Layout, Status, System, Topic
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 LIST_COLLISIONS = """() => {

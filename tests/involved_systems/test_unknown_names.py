@@ -5,7 +5,7 @@ import pytest
 from registry.design.record import documents
 from registry.design.record.system_names import SystemNames
 from registry.design.record.topic_users import TopicTracer
-from registry.formats.exporters.topology import render_topology_svg
+from registry.exporting.topology import render_topology_svg
 from registry.models import IndexedSystem, Person
 from registry.services import search_entries, system_index
 from registry.services.authoring import rechecks, revisions

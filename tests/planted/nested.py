@@ -37,7 +37,7 @@ EXTRA_MODULES = (
     *(
         "registry.formats.dialects",
         "registry.design.diff",
-        "registry.formats.exporters",
+        "registry.exporting",
         "registry.formats.importers",
         "registry.design.rules",
     ),

@@ -132,8 +132,8 @@ def find_in_sources(pattern: re.Pattern[str], places: Iterable[str]) -> Iterator
 def collect_value_names() -> dict[str, Iterable[str]]:
     """Return the names that programs use as values: problem types, events, formats and dialects."""
     from api.problems import KINDS as problems
+    from registry.exporting import EXPORTERS
     from registry.formats.dialects import DIALECTS
-    from registry.formats.exporters import EXPORTERS
 
     events = importlib.import_module("registry.services.audit.webhook_queue").KINDS
     return {

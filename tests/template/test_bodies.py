@@ -10,13 +10,13 @@ import pytest
 from integration_registry.mock import MockProvider
 from jsonschema import Draft202012Validator
 
+from registry import exporting
 from registry.design.record import documents
 from registry.design.rules import check
-from registry.formats import exporters
-from registry.formats.exporters.pact import build_pacts
+from registry.exporting.pact import build_pacts
 from registry.formats.importers.base import ImportOptions
 from registry.formats.importers.documents import design_document
-from tests.registry.formats.exporters.samples import COVER
+from tests.registry.exporting.samples import COVER
 
 FILLED = Path(__file__).with_name("filled.txt").read_text(encoding="utf-8")
 RESPONSE = '{\n  "paymentId": "string",\n  "capturedCents": "integer",\n  "requestId": "echo of X-Request-ID"\n}'
@@ -205,7 +205,7 @@ def test_an_export_keeps_an_example_in_the_notation():
     document = import_document()
     responses = [{"status": 200, "body_example": RESPONSE}]
     document["contracts"][0]["operations"][0]["responses"] = responses
-    exporter = exporters.find("markdown")
+    exporter = exporting.find("markdown")
     assert exporter is not None
     exported = exporter.write(documents.parse(document), COVER)
     assert import_document(exported)["contracts"][0]["operations"][0]["responses"] == responses

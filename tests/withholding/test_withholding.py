@@ -14,11 +14,11 @@ from django.test import Client
 from django.utils import timezone
 from model_bakery import baker
 
+from registry import exporting
 from registry.access.withholding import mask_column
 from registry.design.change_sets.summaries import Summary
 from registry.design.record import documents
 from registry.design.withheld_text import WithheldText
-from registry.formats import exporters
 from registry.formats.evidence import check
 from registry.models import ChangeSet, Environment, Event, Integration, OutboxMessage, Review, System, Withholding
 from registry.services import outbox
@@ -102,7 +102,7 @@ def list_urls():
             urls.append(f"{url}?revision=1.0&version=1.0&from=1.0&review={review.pk}")
         elif url.startswith(f"/api/v1{BASE}") and "?" not in url:
             urls += [f"{url}?version=1.0", f"{url}?from=1.0&to=in-force"]
-    for exporter in exporters.EXPORTERS:
+    for exporter in exporting.EXPORTERS:
         urls += [f"{BASE}/exports/{exporter.name}/?revision=1.0", f"/api/v1{BASE}/exports/{exporter.name}?version=1.0"]
     return [*urls, "/trail/?each=1", "/trail/export.json", "/search/?q=quilfeather", "/api/v1/search?q=quil"]
 

@@ -12,7 +12,7 @@ from registry.design.record import addresses
 from registry.design.record.base import is_slug
 from registry.design.withheld_text import WithheldText
 from registry.design.writing.secret_changes import is_valid_at
-from registry.formats.zip_files import write_zip
+from registry.support.zip_files import write_zip
 
 LOG_COLUMNS = frozenset({"data", "changes"})
 """The columns of the audit log and of a draft's history. They may contain only the beginning of a withheld text."""

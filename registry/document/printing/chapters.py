@@ -20,17 +20,10 @@ from registry.document.reading.assembling import draw_document
 from registry.document.reading.diagrams import draw_svg
 from registry.document.templating import render_template
 from registry.document.text.highlight import format_code
-from registry.formats.exporters.printing.blocks import (
-    PAIR_WIDTHS,
-    Block,
-    build_code,
-    build_heading,
-    build_paragraph,
-    join_runs,
-)
-from registry.formats.exporters.printing.bodies import BodyWriter
-from registry.formats.exporters.printing.notes import NoteWriter
-from registry.formats.exporters.printing.pictures import build_generated_diagram
+from registry.exporting.printing.blocks import PAIR_WIDTHS, Block, build_code, build_heading, build_paragraph, join_runs
+from registry.exporting.printing.bodies import BodyWriter
+from registry.exporting.printing.notes import NoteWriter
+from registry.exporting.printing.pictures import build_generated_diagram
 from registry.support.names import derive_slug
 
 LEVELS = {"h2": 1, "h3": 2, "h4": 3}

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from bs4.element import PageElement, Tag
 
 from registry.document.reading.tables import MAX_COLUMNS
-from registry.formats.exporters.printing.blocks import PAIR_WIDTHS, Block, Cell, Run, build_table, trim_runs
+from registry.exporting.printing.blocks import PAIR_WIDTHS, Block, Cell, Run, build_table, trim_runs
 
 PLAIN = Run("")
 SCREEN_CLASSES = ("no-print", "visually-hidden", "fallbacks", "policy-picture")

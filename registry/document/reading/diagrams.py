@@ -5,8 +5,8 @@ from django.utils.safestring import SafeString
 
 from registry.design.record.references import list_references, rename
 from registry.document.document_view import DocumentView
-from registry.formats.exporters.saga import render_saga_svg
-from registry.formats.exporters.topology import render_topology_svg
+from registry.exporting.saga import render_saga_svg
+from registry.exporting.topology import render_topology_svg
 
 
 def draw_svg(view: DocumentView, name: str) -> str:

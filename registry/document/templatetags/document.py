@@ -27,8 +27,8 @@ from registry.document.nodes import Node
 from registry.document.reading import contents, diagrams, field_descriptions, operation_headers, rendering, tables
 from registry.document.reading.canvas import Canvas
 from registry.document.reading.unlisted_writes import render_operation_policies
-from registry.formats.exporters.event_examples import format_example
-from registry.formats.exporters.note_html import build_anchor
+from registry.exporting.event_examples import format_example
+from registry.exporting.note_html import build_anchor
 from registry.models import Revision
 from registry.support.shortening import shorten
 

@@ -3,7 +3,7 @@
 from datetime import UTC
 
 from registry.design.record import DesignRecord
-from registry.formats.exporters.markdown import Cover, FullApproval, HistoryRow, Material, SignatureRow
+from registry.exporting.markdown import Cover, FullApproval, HistoryRow, Material, SignatureRow
 from registry.formats.importers.descriptions.type_names import index_type_names
 from registry.models import (
     AttachedFile,

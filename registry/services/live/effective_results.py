@@ -10,8 +10,8 @@ from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
+from registry.exporting import pact
 from registry.formats import junit
-from registry.formats.exporters import pact
 from registry.models import FailedTest, Revision, ScenarioResult, Version, to_version
 from registry.models.monitoring.scenarios import RETENTION
 

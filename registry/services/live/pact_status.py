@@ -6,7 +6,7 @@ from contextlib import suppress
 from django.core.cache import cache
 from redis.exceptions import RedisError
 
-from registry.formats.exporters.pact import list_titles
+from registry.exporting.pact import list_titles
 from registry.models import Integration, Revision
 
 PROBLEM_SECONDS = 3_600

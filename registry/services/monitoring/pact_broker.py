@@ -12,7 +12,7 @@ from urllib.parse import urlencode, urlsplit
 from django.conf import settings
 from django.db.models import QuerySet
 
-from registry.formats.exporters.pact import PactFile, build_pacts
+from registry.exporting.pact import PactFile, build_pacts
 from registry.models import Integration, ScenarioResult, System, Version, to_version
 from registry.models.live_periods import is_live
 from registry.outgoing import outgoing_http

@@ -11,7 +11,7 @@ from django.contrib.auth.models import Group
 from django.core import checks
 from django.db import DatabaseError
 
-lazy from registry.formats.exporters.maps import LayoutError, arrange
+lazy from registry.exporting.maps import LayoutError, arrange
 
 MAP_PACKAGES = "libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1"
 """The packages of Debian 13 with the libraries that Graphviz loads from the system."""

@@ -6,7 +6,7 @@ from registry.models import Integration, Organisation
 from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.drafts import save_section
-from tests.registry.formats.exporters.exported_text import extract_text
+from tests.registry.exporting.exported_text import extract_text
 from tests.states import submit
 
 

@@ -14,7 +14,7 @@ from django.utils import timezone
 
 from console.catalog import map_views as maps
 from registry.design.attached_files import compute_digest
-from registry.formats.exporters.maps import build_layout_request
+from registry.exporting.maps import build_layout_request
 from registry.models import Integration, Person
 from registry.models.map_rows import MapFilters
 from registry.services.authoring import integrations
@@ -182,7 +182,7 @@ def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> N
 def test_layout_timeout_still_shows_the_list(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    from registry.formats.exporters.maps import graphviz
+    from registry.exporting.maps import graphviz
 
     monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"timeout": 0.001})
     page_text = text(by_ann.get(PAGE))

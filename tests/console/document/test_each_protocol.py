@@ -5,15 +5,15 @@ from django.test import Client
 
 from registry.delivery import document as delivery
 from registry.design.record import documents
+from registry.exporting import EXPORTERS
 from registry.formats.dialects import DIALECTS
-from registry.formats.exporters import EXPORTERS
 from registry.models import Release, System
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from tests import states
 from tests.console.browsing import text
 from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, load_revision, run_command, start, store
-from tests.registry.formats.exporters.exported_text import extract_text
+from tests.registry.exporting.exported_text import extract_text
 from tests.streams import CONTRACTS, QUEUE, build_contract
 
 pytestmark = [pytest.mark.programs, pytest.mark.long("document")]

@@ -10,7 +10,7 @@ from registry.design.record import documents, pointers
 from registry.design.rules import check
 from registry.formats import importers
 from registry.formats.importers.updates import PREFER_FILE, apply_update
-from tests.registry.formats.exporters.samples import export
+from tests.registry.exporting.samples import export
 
 LOCKED = {"status": "409", "code": "LOCKED", "action": "retry_with_backoff"}
 DONE = {"status": "409", "code": "DONE", "action": "skip_as_duplicate"}

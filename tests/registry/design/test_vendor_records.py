@@ -2,7 +2,7 @@
 
 from registry.design.record import documents
 from registry.design.rules import check
-from registry.formats.exporters.topology import render_topology_svg, write_topology_mermaid
+from registry.exporting.topology import render_topology_svg, write_topology_mermaid
 
 PARTIES = [{"role": "consumer", "system": "shop"}, {"role": "provider", "system": "vendor"}]
 

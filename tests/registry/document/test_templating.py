@@ -7,7 +7,7 @@ from django.template import TemplateDoesNotExist, TemplateSyntaxError
 
 from registry.document.printing.chapters import write_chapters
 from registry.document.templating import TEMPLATE_FOLDER, get_engine
-from tests.registry.formats.exporters.samples import load_demo
+from tests.registry.exporting.samples import load_demo
 
 
 def test_each_template_uses_only_the_documents_own_tags_and_templates():

@@ -9,7 +9,7 @@ from registry.design.record import documents, pointers
 from registry.design.rules import check
 from registry.formats.pasted import curl
 from tests.registry.design.rules.filled_template import edit
-from tests.registry.formats.exporters.samples import export
+from tests.registry.exporting.samples import export
 
 COMMENTED = '{"url": "https://a.example/*b*/", // the "page\n/* in\ncents */ "amount": 5}'
 

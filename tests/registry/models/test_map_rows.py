@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from registry.formats.exporters.maps import System
+from registry.exporting.maps import System
 from registry.models import Integration, Person
 from registry.models.map_rows import (
     MAX_NEAR,

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from registry.design.record import DesignRecord, documents, labels
 from registry.design.skeletons import read_yaml
-from registry.formats.exporters.markdown import Cover, write_markdown
+from registry.exporting.markdown import Cover, write_markdown
 
 from ..base import Note
 from . import numbers

@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from registry.design.record.base import is_slug
-from registry.formats.exporters.markdown import EXPORT_MARK
+from registry.exporting.markdown import EXPORT_MARK
 
 from ..base import Importer, ImportOptions, ImportResult
 from ..coercion import to_slug

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from registry.design.definitions import schemas
 from registry.design.untrusted.json_comments import blank_comments
-from registry.formats.exporters.markdown import FULL_APPROVAL_ENDING
+from registry.exporting.markdown import FULL_APPROVAL_ENDING
 from registry.support.names import derive_slug
 
 from ..base import Group, ImportResult

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry.design.definitions import schemas
-from registry.formats.exporters.pact import OPTIONAL, OUTLINE
+from registry.exporting.pact import OPTIONAL, OUTLINE
 
 from .template import Values
 

@@ -12,7 +12,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.monitoring import Channel
 from registry.design.record.parties import PartyRole
 from registry.design.record.policy import LimitAction
-from registry.formats.exporters.markdown.cells import QUALIFIER
+from registry.exporting.markdown.cells import QUALIFIER
 from registry.support.names import derive_slug
 
 from ..coercion import to_kebab_case

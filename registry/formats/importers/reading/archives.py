@@ -7,7 +7,8 @@ import zipfile
 import zlib
 from collections.abc import Iterable
 
-from ...zip_files import write_zip
+from registry.support.zip_files import write_zip
+
 from .files import MAX_FILE_SIZE, refuse
 
 MAX_FILES = 5_000

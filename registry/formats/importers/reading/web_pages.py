@@ -9,7 +9,7 @@ from typing import Any
 from bs4 import BeautifulSoup, ParserRejectedMarkup, Tag
 from markdownify import MarkdownConverter
 
-from registry.formats.html_tables import list_rows, read_number
+from registry.support.html_tables import list_rows, read_number
 
 from . import confluence
 from .files import refuse

@@ -5,7 +5,7 @@ from datetime import datetime
 from functools import partial
 
 from registry.design.record import DesignRecord
-from registry.formats.exporters import pact
+from registry.exporting import pact
 from registry.formats.monitoring.synthetic_requests import get_trigger, list_environments
 from registry.models import Environment, ScenarioResult, SyntheticCheck
 from registry.services.live.effective_results import MAX_RESULT_AGE, EffectiveResult

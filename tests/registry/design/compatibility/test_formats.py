@@ -6,10 +6,10 @@ import yaml
 from registry.design import compatibility
 from registry.design.record import documents
 from registry.design.rules import check
+from registry.exporting.asyncapi import write_asyncapi
+from registry.exporting.markdown import Cover
+from registry.exporting.openapi import write_openapi
 from registry.formats import importers
-from registry.formats.exporters.asyncapi import write_asyncapi
-from registry.formats.exporters.markdown import Cover
-from registry.formats.exporters.openapi import write_openapi
 from tests.registry.design.compatibility.comparing import compare_texts
 from tests.registry.design.compatibility.sample_apis import build_api, build_get
 

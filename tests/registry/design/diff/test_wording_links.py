@@ -6,7 +6,7 @@ from itertools import combinations
 import pytest
 
 from registry.design.record import DesignRecord, documents
-from registry.formats.exporters.note_html import render_note
+from registry.exporting.note_html import render_note
 from tests.registry.design.diff.changed_fields import is_wording_change
 
 pytestmark = pytest.mark.slow

@@ -8,8 +8,8 @@ import yaml
 from registry.design.record import documents
 from registry.design.record.characters import describe_hidden, escape_hidden, reveal_hidden
 from registry.design.rules import check
-from registry.formats.exporters import EVIDENCE, FOR_TOOLS, Exporter
-from registry.formats.exporters.markdown import Cover
+from registry.exporting import EVIDENCE, FOR_TOOLS, Exporter
+from registry.exporting.markdown import Cover
 
 REVERSED_TEXT = "up to \u202e0005\u202c euro"
 

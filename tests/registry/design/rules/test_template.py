@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
+from registry import exporting
 from registry.delivery.document import compile_settings, extract_served_part
 from registry.design.definitions import proto
 from registry.design.diff import compare
@@ -18,12 +19,11 @@ from registry.design.rules import Catalog, check, merge_equal_findings
 from registry.design.rules.completeness import CRITICALITIES
 from registry.design.skeletons import TEMPLATES, ContractDetails, Template
 from registry.design.writing.deriving import _follow_delays
-from registry.formats import exporters
+from registry.exporting.pact import build_pacts
 from registry.formats.dialects import DIALECTS
-from registry.formats.exporters.pact import build_pacts
 from tests.registry.design.definitions import protoc
 from tests.registry.design.rules.filled_template import FILLED, RECORD, REST, edit
-from tests.registry.formats.exporters.samples import COVER
+from tests.registry.exporting.samples import COVER
 
 COMPLETE = Catalog(
     systems=frozenset({"returns-portal", "refund-service", "notification-service"}),
@@ -39,7 +39,7 @@ def list_new_findings(changes: dict[str, Any], catalog: Catalog = LIGHT) -> list
 
 
 def export(name: str, record: DesignRecord = RECORD) -> Any:
-    exporter = exporters.find(name)
+    exporter = exporting.find(name)
     assert exporter
     return exporter.write(record, COVER)
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from registry.formats.exporters.note_html import render_note
+from registry.exporting.note_html import render_note
 from registry.formats.importers import Folder, read_folder
 from registry.formats.importers.reading import archives, word
 from registry.formats.importers.reading.conversion import convert

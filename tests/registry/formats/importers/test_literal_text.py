@@ -3,7 +3,7 @@
 import pytest
 from bs4 import BeautifulSoup
 
-from registry.formats.exporters.note_html import render_note
+from registry.exporting.note_html import render_note
 from registry.formats.importers import read
 from registry.formats.importers.reading.web_pages import convert_html
 

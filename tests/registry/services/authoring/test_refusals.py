@@ -5,10 +5,10 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry import exporting
 from registry.design import attached_files
 from registry.design.rules import house
 from registry.document import downloads
-from registry.formats import exporters
 from registry.models import AttachedFile, DraftEdit, HouseRule, SavedView, Version
 from registry.services.authoring import (
     attachments,
@@ -94,7 +94,7 @@ def test_a_draft_that_was_saved_meanwhile_is_not_discarded(approved, ann):
 def test_an_export_says_what_its_format_cannot_describe(draft, ann):
     get_contract(draft.document)["operations"].append({"name": "pay", "method": "POST", "path": "/payments"})
     draft = revisions.save(draft, draft.document, by=ann, if_match=draft.etag)
-    exporter = exporters.find("openapi")
+    exporter = exporting.find("openapi")
     assert exporter
     with pytest.raises(Conflict, match="can't describe POST /payments twice"):
         downloads.build_download(Version(draft.version, draft), exporter)

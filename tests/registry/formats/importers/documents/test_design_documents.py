@@ -10,7 +10,7 @@ from registry.design.record.findings import InvalidRecord
 from registry.formats.importers import read
 from registry.formats.importers.reading import archives
 from tests.attached_files import PNG, PNG_DIGEST
-from tests.registry.formats.exporters.samples import export
+from tests.registry.exporting.samples import export
 from tests.registry.formats.importers.documents.sample_documents import AGREEMENT, build_word, import_file, map_notes
 
 

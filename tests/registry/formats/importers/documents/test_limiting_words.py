@@ -8,7 +8,7 @@ import pytest
 
 from registry.design.record import documents
 from registry.formats.importers import Folder, ImportOptions, read, read_folder
-from tests.registry.formats.exporters.samples import export
+from tests.registry.exporting.samples import export
 
 from ..corpus import get_fields, read_sample
 from . import document_shapes

@@ -7,7 +7,7 @@ import pytest
 
 from registry.design.quantities import UnclearQuantity
 from registry.design.record import documents
-from registry.formats.exporters.markdown import Cover, write_markdown
+from registry.exporting.markdown import Cover, write_markdown
 from registry.formats.importers import ImportOptions, ImportResult, read
 from registry.formats.importers.documents.template import PAIRS, ROWS, TABLES
 

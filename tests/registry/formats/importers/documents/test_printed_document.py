@@ -8,7 +8,7 @@ from registry.formats.importers import ImportOptions
 from registry.models import Environment, System, Team
 from registry.services.authoring import uploads
 from tests.full_record import FULL
-from tests.registry.formats.exporters.samples import export, load_demo
+from tests.registry.exporting.samples import export, load_demo
 
 pytestmark = [pytest.mark.django_db, pytest.mark.long("importing")]
 MISLEADING_TEXT = """Max retries: 9

@@ -7,10 +7,10 @@ import pytest
 
 from registry.design.record import DesignRecord, documents
 from registry.design.rules import check
-from registry.formats.exporters.markdown import EXPORT_MARK
+from registry.exporting.markdown import EXPORT_MARK
 from registry.formats.importers.accounting.lines import Ledger
 from registry.formats.importers.accounting.markup import find_missing_texts
-from tests.registry.formats.exporters.samples import export
+from tests.registry.exporting.samples import export
 
 from ..corpus import get_fields, read_sample
 from .document_shapes import (

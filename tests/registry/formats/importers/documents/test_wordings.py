@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from registry.design.record import documents
-from registry.formats.exporters.markdown import Cover, write_markdown
+from registry.exporting.markdown import Cover, write_markdown
 from registry.formats.importers import read
 
 from ..corpus import get_fields, list_left_out, read_sample
