@@ -26,7 +26,7 @@ import yaml
 from psycopg.sql import SQL, Identifier
 
 from bench.servers import run_servers
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from server.places import PROJECT
 from tests.released.old_code import check_out, find_python
 

@@ -1,7 +1,7 @@
 """Reads, plans and imports sheets without a page or the API."""
 
 from registry.document.sheet_editor import SheetEditor, load_editor
-from registry.formats.importers import sheets
+from registry.importers import sheets
 from registry.services.importing import sheet_imports
 
 SOURCE_CALLS = {"caller": "source"}

@@ -14,9 +14,9 @@ SENTENCE = re.compile(r"[A-Za-z][a-z']+,? [a-z']{2,}")
 LABEL = re.compile(r"[A-Z][a-z]{2,}")
 TEMPLATE_DECISION = r"""\{% (?:el)?if [^%]*(?:==|!=) ["'](?:[A-Z][a-z]|[a-z]+ [a-z]{4})"""
 READS_FOREIGN_TEXT = (
-    "registry/formats/junit.py",
+    "registry/importers/junit.py",
     # Documents and notes that people wrote.
-    "registry/formats/importers/",
+    "registry/importers/",
     "registry/design/rules/standard_rows.py",
     "registry/design/rules/interfaces/topics.py",
     # Errors of other programs and libraries that have no code.

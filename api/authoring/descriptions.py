@@ -19,7 +19,7 @@ from api.exporting.exports import FormatFromPath
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
-from registry.formats.importers import Folder
+from registry.importers import Folder
 from registry.models import Description, Revision
 from registry.services.authoring import consumers, descriptions, uploads, verdicts
 from registry.services.importing import description_updates

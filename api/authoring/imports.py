@@ -16,9 +16,9 @@ from registry.design.definitions.files import find_codec
 from registry.design.record import documents
 from registry.design.record.events import Envelope
 from registry.design.record.findings import Problem
-from registry.formats.importers import IMPORTERS, MAX_FILE_SIZE, Note
-from registry.formats.importers.base_urls import LEFT_OUT
-from registry.formats.importers.reading import encodings
+from registry.importers import IMPORTERS, MAX_FILE_SIZE, Note
+from registry.importers.base_urls import LEFT_OUT
+from registry.importers.reading import encodings
 from registry.models import Upload
 from registry.services.authoring import starting, unknown_fields, uploads
 from registry.services.importing import matching, open_questions, plans

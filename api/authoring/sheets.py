@@ -12,7 +12,7 @@ from api.shapes import Shape
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.document.sheet_editor import load_editor
-from registry.formats.importers.sheets.assignments import ENCODING, Question
+from registry.importers.sheets.assignments import ENCODING, Question
 from registry.services.importing import sheet_imports
 
 BOOLEANS = ("true", "false")

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
+from registry import importers
 from registry.design import compatibility
 from registry.design.record.findings import InvalidRecord
-from registry.formats import importers
 
 from .examples import measure_examples
 from .growth import measure_growth

@@ -6,8 +6,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from registry import importers
 from registry.design import compatibility
-from registry.formats import importers
 
 SIZES = (100, 1_000)
 MAX_RATIO = 15

@@ -14,14 +14,14 @@ from unittest import mock
 
 from avro.compatibility import ReaderWriterCompatibilityChecker, SchemaCompatibilityType
 
+from registry import importers
 from registry.design import compatibility
 from registry.design.compatibility import Effect
 from registry.design.compatibility.protobuf import ProtoApi
 from registry.design.definitions import proto
 from registry.design.diff import judge_records
 from registry.design.record import documents
-from registry.formats import importers
-from registry.formats.importers.reading.source import read_source
+from registry.importers.reading.source import read_source
 
 
 @dataclass(frozen=True)

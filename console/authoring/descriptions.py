@@ -13,10 +13,10 @@ from django.views.decorators.http import require_POST, require_safe
 from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
+from registry import importers
 from registry.design.diff import compare
 from registry.design.diff.consequence import format_names
 from registry.design.record import documents
-from registry.formats import importers
 from registry.models import Description, Revision, paginate
 from registry.services.authoring import consumers, descriptions, readiness, verdicts
 from registry.services.validation import truncate

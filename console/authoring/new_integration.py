@@ -19,6 +19,7 @@ from console.forms.common import add_form_errors
 from console.forms.form_pages import FormData
 from console.forms.uploads import has_upload
 from console.requests import PageRequest
+from registry import importers
 from registry.access import permissions
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
@@ -26,7 +27,6 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
-from registry.formats import importers
 from registry.models import Integration, Organisation, Person, ReviewMode, System, Team, Upload
 from registry.models.checks import SLUG
 from registry.services.authoring import labels, providers, starting

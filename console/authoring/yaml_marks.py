@@ -8,7 +8,7 @@ import yaml
 
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.findings import Finding, InvalidRecord, Problem
-from registry.formats.importers.reading.source import Source, read_yaml
+from registry.importers.reading.source import Source, read_yaml
 
 _WORST_FIRST = ("problem", "error", "warning", "hint")
 

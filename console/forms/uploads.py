@@ -8,8 +8,8 @@ from django.http.multipartparser import MultiPartParser
 
 from console.requests import PageRequest
 from registry.design.record.findings import Problem
-from registry.formats.importers import MAX_FILE_SIZE
-from registry.formats.importers.reading import archives
+from registry.importers import MAX_FILE_SIZE
+from registry.importers.reading import archives
 from registry.services.authoring import uploads
 from registry.support.errors import Invalid
 

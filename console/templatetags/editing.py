@@ -7,7 +7,7 @@ from urllib.parse import quote
 from django import template
 from django.urls import reverse
 
-from registry.formats.importers.base import Note
+from registry.importers.base import Note
 from registry.models import Integration, Upload
 from registry.support.value_text import as_text
 

@@ -8,7 +8,7 @@ from registry.configuration.base import Fields, Resource
 from registry.configuration.resources import RESOURCES
 from registry.configuration.validation import parse_entry, suggest
 from registry.design.record.findings import InvalidRecord, Problem
-from registry.formats.importers.reading.source import Source, read_source
+from registry.importers.reading.source import Source, read_source
 from registry.support.errors import Invalid
 
 MAX_ENTRIES = 20_000

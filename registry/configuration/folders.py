@@ -10,8 +10,8 @@ from registry.access import permissions
 from registry.configuration import plans
 from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord, Problem
-from registry.formats.importers.reading.folders import get_stem
-from registry.formats.importers.record_files import read_record
+from registry.importers.reading.folders import get_stem
+from registry.importers.record_files import read_record
 from registry.models import Integration, Person
 from registry.services.audit import events
 from registry.services.importing import record_plans

@@ -16,8 +16,8 @@ from registry.document.inputs import answers, typed_values
 from registry.document.inputs.cells import to_control_text
 from registry.document.nodes import Node
 from registry.document.pickers import Names
-from registry.formats.importers.documents.units import refuse_guessed_unit
-from registry.formats.importers.sheets.editors import PREFIX, Field, Writing
+from registry.importers.documents.units import refuse_guessed_unit
+from registry.importers.sheets.editors import PREFIX, Field, Writing
 from registry.models import Environment
 
 CONTRACT = "contracts.0"

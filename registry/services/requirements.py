@@ -17,7 +17,7 @@ from registry.design.record.base import Trait
 from registry.design.record.classification import UNCLASSIFIED
 from registry.design.record.message_retries import list_retried_topics
 from registry.design.record.saga import Saga
-from registry.formats.importers import updates
+from registry.importers import updates
 from registry.models import (
     ALL_FIVE,
     FIVE_ROLES,

@@ -7,7 +7,7 @@ import re
 
 import yaml
 
-from tests.registry.formats.importers.corpus import SAMPLES_DIR, read_sample
+from tests.registry.importers.corpus import SAMPLES_DIR, read_sample
 
 SHARE = 0.3
 SHEET = "sheet.csv"

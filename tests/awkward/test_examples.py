@@ -6,15 +6,15 @@ import json
 import pytest
 from model_bakery import baker
 
+from registry import importers
 from registry.document.offers import find_offer
 from registry.document.pickers import Names
-from registry.formats import importers
 from registry.models import Integration, System
 from registry.services.authoring import integrations
 from tests import letters, sample_data
 from tests.console.browsing import form, markup, sign_in, text
 from tests.console.document.blocks import Window, load_root
-from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.importers.corpus import read_sample
 
 pytestmark = pytest.mark.slow
 

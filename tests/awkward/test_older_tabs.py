@@ -41,7 +41,7 @@ from tests.awkward import tour
 from tests.awkward.forms import SOON, get_type, list_controls
 from tests.awkward.visitor import find_route, is_page, parse_page, undone
 from tests.console.browsing import text
-from tests.registry.formats.importers.samples import PAYMENTS
+from tests.registry.importers.samples import PAYMENTS
 
 NEW_ROWS = {
     *("approval-rule-new", "away", "broker-new", "broker-queues", "change-set-new", "connect", "custom-field-new"),

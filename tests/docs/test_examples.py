@@ -9,10 +9,10 @@ from integration_registry.__main__ import main
 from sdk_contract.provider import Provider
 from sdk_contract.registry import TOKEN, Registry
 
+from registry import importers
 from registry.dead_letters.content import conventions, envelopes, personal_fields
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record import documents
-from registry.formats import importers
 from registry.models import Environment, Event
 from registry.services.accounts import tokens
 from registry.services.audit import webhook_queue

@@ -3,8 +3,8 @@
 import pytest
 
 from tests.console.authoring.importing.imported import LIMITED
-from tests.registry.formats.importers.descriptions.proto_samples import SHOP
-from tests.registry.formats.importers.samples import PAYMENTS, SHEET
+from tests.registry.importers.descriptions.proto_samples import SHOP
+from tests.registry.importers.samples import PAYMENTS, SHEET
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 

@@ -11,7 +11,7 @@ from registry.models import Organisation
 from tests.console.authoring.importing.imported import get_current_draft
 from tests.e2e.conftest import NARROW
 from tests.e2e.writing import Author
-from tests.registry.formats.importers.corpus import LARGE_API, PUBLIC, SAMPLES_DIR, if_public, sample
+from tests.registry.importers.corpus import LARGE_API, PUBLIC, SAMPLES_DIR, if_public, sample
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 Visit = Callable[..., Page]

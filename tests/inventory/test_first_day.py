@@ -6,7 +6,7 @@ import zipfile
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from registry.models import Integration, SignOff
 from tests.console.browsing import form, sign_in, text
 from tests.console.visitors import Visitor

@@ -5,7 +5,7 @@ from urllib.parse import urldefrag, urljoin
 import pytest
 from bs4 import BeautifulSoup
 
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from registry.models import Integration
 from tests.console.authoring.importing.document_table import press, upload
 from tests.console.browsing import sign_in, text

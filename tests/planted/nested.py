@@ -38,7 +38,7 @@ EXTRA_MODULES = (
         "registry.formats.dialects",
         "registry.design.diff",
         "registry.exporting",
-        "registry.formats.importers",
+        "registry.importers",
         "registry.design.rules",
     ),
 )

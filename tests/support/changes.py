@@ -18,7 +18,7 @@ PATHS_BY_GROUP = {
     "document": (f"{ANY_LAYER}/document/**", "registry/formats/{exporters,pasted}/**"),
     "importing": (
         "registry/services/importing/**",
-        "registry/formats/importers/**",
+        "registry/importers/**",
         "registry/outgoing/remote_files/**",
         f"{ANY_LAYER}/authoring/**",
     ),
@@ -31,7 +31,7 @@ PATHS_BY_GROUP = {
     "review": (f"{ANY_LAYER}/{{change_sets,comparisons,review}}/**", "registry/formats/evidence/**"),
     "refusals": ("registry/{services,access,dead_letters}/**",),
     "sweeps": (
-        "{bench,console/forms,console/lists,registry/design,registry/search,registry/formats/importers}/**",
+        "{bench,console/forms,console/lists,registry/design,registry/search,registry/importers}/**",
         "registry/services/{authoring,review}/**",
         "registry/delivery/share*.py",
     ),

@@ -14,8 +14,8 @@ from registry import exporting
 from registry.design.record import documents
 from registry.design.rules import check
 from registry.exporting.pact import build_pacts
-from registry.formats.importers.base import ImportOptions
-from registry.formats.importers.documents import design_document
+from registry.importers.base import ImportOptions
+from registry.importers.documents import design_document
 from tests.registry.exporting.samples import COVER
 
 FILLED = Path(__file__).with_name("filled.txt").read_text(encoding="utf-8")

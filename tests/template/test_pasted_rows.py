@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from registry.formats.importers.base import ImportOptions
-from registry.formats.importers.documents import design_document
+from registry.importers.base import ImportOptions
+from registry.importers.documents import design_document
 
 FILLED = Path(__file__).with_name("filled.txt").read_text(encoding="utf-8")
 WORDS = ("Order", "Payment", "Ledger", "Service", "Core", "Hub", "Billing", "Gateway", "Risk", "Desk", "Stock")

@@ -6,8 +6,8 @@ import pytest
 
 from registry.design.record import documents
 from registry.design.rules import check
-from registry.formats.importers.base import ImportOptions
-from registry.formats.importers.documents import design_document
+from registry.importers.base import ImportOptions
+from registry.importers.documents import design_document
 from registry.services.authoring import integrations
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, parse

@@ -21,8 +21,8 @@ from registry.delivery.document import compile_settings
 from registry.design.diff import assess
 from registry.design.record import documents, retried_failures
 from registry.design.rules import check
-from registry.formats.importers.base import ImportOptions
-from registry.formats.importers.documents import design_document as importer
+from registry.importers.base import ImportOptions
+from registry.importers.documents import design_document as importer
 from registry.models import Integration, Override, Release, Revision
 from registry.services.live import overrides
 from registry.services.live.plans.loading import load_plan

@@ -10,7 +10,7 @@ from registry.design.merge import Side
 from registry.design.record import labels
 from registry.design.record.base import format_duration
 from registry.design.record.overview import IntegrationType
-from registry.formats.importers.reading.encodings import ENCODINGS
+from registry.importers.reading.encodings import ENCODINGS
 from registry.services.importing.answers import Answers
 from registry.services.importing.matching import find_system_slug
 from registry.support import names

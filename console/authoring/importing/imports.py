@@ -27,6 +27,7 @@ from console.forms.form_pages import Link
 from console.forms.numbers import parse_number
 from console.forms.uploads import read_upload
 from console.requests import PageRequest
+from registry import importers
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
@@ -34,7 +35,6 @@ from registry.design.record.pointers import format_key_step
 from registry.design.rules import check, merge_equal_findings
 from registry.design.rules.texts import unread_text
 from registry.document.blocks.listing import build_tree
-from registry.formats import importers
 from registry.models import Revision, System, Team, Upload
 from registry.services.authoring import labels, revisions, uploads, verdicts
 from registry.services.catalog import entries

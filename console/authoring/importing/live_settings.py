@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from console.authoring.importing.setting_texts import describe_setting
 from registry.design.record.operation_policies import guards_unlisted_write
 from registry.document.blocks.listing import build_tree
-from registry.formats.importers.base import SettingBlock
+from registry.importers.base import SettingBlock
 from registry.services.importing.plans import ImportPlan
 
 _SERVED = re.compile(

@@ -26,7 +26,7 @@ from registry.access import permissions
 from registry.design.merge import Conflict
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.writing.essentials import CHOICES, Essentials
-from registry.formats.importers.reading import encodings
+from registry.importers.reading import encodings
 from registry.models import ImportRun, Integration, Person, System, Team
 from registry.services.authoring import uploads
 from registry.services.importing import (

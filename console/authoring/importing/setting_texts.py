@@ -6,7 +6,7 @@ from registry.design.record import labels
 from registry.design.record.base import format_duration
 from registry.design.record.field_names import name_field
 from registry.design.record.policy import LIVE_PARTS
-from registry.formats.importers.base import Setting
+from registry.importers.base import Setting
 
 LABELS = {field: name_field(f"{key}.{field}") for key, part in LIVE_PARTS.items() for field in part.model_fields}
 LABELS |= {"path": "URL", "listed": "Delays in ms"}

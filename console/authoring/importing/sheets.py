@@ -22,8 +22,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
 from registry.document.sheet_editor import load_editor
-from registry.formats.importers.sheets import SHEETS
-from registry.formats.importers.sheets.assignments import (
+from registry.importers.sheets import SHEETS
+from registry.importers.sheets.assignments import (
     CALLER,
     COLUMN,
     ENCODING,

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from console.authoring.importing.outline import build_outline
 from registry.design.record import DesignRecord, documents, labels
 from registry.design.record.findings import Finding, InvalidRecord, Severity
-from registry.formats.importers import Folder, ImportResult, Note
+from registry.importers import Folder, ImportResult, Note
 from registry.support.shortening import shorten
 
 MAX_ITEMS = 12

@@ -8,9 +8,9 @@ from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities import UnclearQuantity
 from registry.document.fields.text import format_for_control
 from registry.document.inputs.cells import join_lines, normalize_label
-from registry.formats.importers.documents.parsed_values import FieldParser
-from registry.formats.importers.documents.synonyms import to_template_columns
-from registry.formats.importers.documents.template import TABLES, find_table_for_list, split_row
+from registry.importers.documents.parsed_values import FieldParser
+from registry.importers.documents.synonyms import to_template_columns
+from registry.importers.documents.template import TABLES, find_table_for_list, split_row
 
 CellParser = Callable[[str], dict[str, Any] | None]
 _ERROR_COLUMNS = {

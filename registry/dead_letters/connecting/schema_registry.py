@@ -10,7 +10,7 @@ from urllib.parse import quote
 from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.decoding import WriterSchema
-from registry.formats.importers.coercion import as_dict, as_list, as_text
+from registry.importers.coercion import as_dict, as_list, as_text
 from registry.models import Broker
 from registry.services.validation import is_storable
 

@@ -15,8 +15,8 @@ from registry.document.inputs import typed_values
 from registry.document.nodes import Block, Node
 from registry.document.pickers import Names
 from registry.document.wording import format_value
-from registry.formats.importers.documents.phrases import split_statuses
 from registry.formats.pasted import PastedItem
+from registry.importers.documents.phrases import split_statuses
 
 
 class ContractList(ListBlock):

@@ -16,8 +16,8 @@ from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.inputs import typed_values
 from registry.document.nodes import Block, Node
 from registry.document.pickers import Names
-from registry.formats.importers.coercion import make_unique
 from registry.formats.pasted import PastedItem, UnreadableText, curl
+from registry.importers.coercion import make_unique
 
 _REQUEST_LINE = re.compile(rf"({'|'.join(get_args(Method))})\s+(\S+)(?:\s+HTTP/[\d.]+)?(?:\s+(.+))?$", re.IGNORECASE)
 _GRAPHQL_LINE = re.compile(r"(?:(query|mutation|subscription)\s+)?([a-z_]\w*)", re.IGNORECASE | re.ASCII)

@@ -5,8 +5,8 @@ import unicodedata
 
 from registry.design.fields.specs import Spec
 from registry.document.fields.text import format_for_control
-from registry.formats.importers.documents.phrases import find_choice
-from registry.formats.pasted import flags
+from registry.importers.documents.phrases import find_choice
+from registry.importers.sheets import flags
 
 _SHORT_CHOICES = {
     "retry": "retry_with_backoff",

@@ -5,8 +5,9 @@ import unicodedata
 from collections.abc import Sequence
 from itertools import zip_longest
 
+from registry.importers.sheets.flags import add_opposites, recognize_flags
+
 from .cells import Row
-from .flags import add_opposites, recognize_flags
 from .tables import SKIP, Target
 
 LABELS = {

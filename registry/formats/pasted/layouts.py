@@ -11,10 +11,10 @@ from typing import Any
 from registry.design.definitions.layouts import UNUSED_NAME
 from registry.design.quantities.numbers import has_raised_digits
 from registry.design.record.base import MAX_LINE_LENGTH
+from registry.importers.sheets.flags import find_field_values, get_field_name, is_flag_role
 
 from . import UnreadableText
 from .cells import Row, count_filled
-from .flags import find_field_values, get_field_name, is_flag_role
 from .layout_headings import LABELS, POSITIONS, recognize
 from .tables import SHOWN_ROWS, SKIP, Table
 

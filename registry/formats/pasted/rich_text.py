@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from bs4 import BeautifulSoup, Tag
 from markdown_it import MarkdownIt
 
-from registry.formats.importers.documents.blocks import Table, split_blocks
-from registry.formats.importers.documents.pictures import take_embedded_pictures
-from registry.formats.importers.reading.web_pages import convert_html
+from registry.importers.documents.blocks import Table, split_blocks
+from registry.importers.documents.pictures import take_embedded_pictures
+from registry.importers.reading.web_pages import convert_html
 
 from . import UnreadableText
 

@@ -5,9 +5,10 @@ import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from registry.importers.sheets.flags import get_field_name
+
 from . import UnreadableText, cells, rich_text
 from .cells import Row, count_filled
-from .flags import get_field_name
 
 SKIP = "skip"
 PREFIX = "paste-"

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from registry.formats.importers import Folder
+from registry.importers import Folder
 from registry.outgoing.outgoing_http import Network
 
 from . import git_hosts, schema_registries

@@ -6,8 +6,8 @@ import time
 from typing import Any, NoReturn
 
 from registry.design.untrusted import parse_untrusted
-from registry.formats.importers.reading.files import MAX_FILE_SIZE, refuse
-from registry.formats.importers.reading.folders import in_file
+from registry.importers.reading.files import MAX_FILE_SIZE, refuse
+from registry.importers.reading.folders import in_file
 from registry.outgoing import outgoing_http
 
 MAX_REQUESTS = 500

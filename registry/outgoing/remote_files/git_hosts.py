@@ -4,8 +4,8 @@ import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote, urlsplit
 
-from registry.formats.importers import Folder
-from registry.formats.importers.reading import archives
+from registry.importers import Folder
+from registry.importers.reading import archives
 
 from .client import Client
 

@@ -7,10 +7,10 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote, unquote
 
-from registry.formats.importers import Folder
-from registry.formats.importers.coercion import as_dict, as_list, as_text
-from registry.formats.importers.reading.archives import clean_path
-from registry.formats.importers.reading.files import refuse
+from registry.importers import Folder
+from registry.importers.coercion import as_dict, as_list, as_text
+from registry.importers.reading.archives import clean_path
+from registry.importers.reading.files import refuse
 
 from .client import Client
 

@@ -5,14 +5,14 @@ from typing import Any
 
 from django.core.cache import cache
 
+from registry import importers
 from registry.access import withholding
 from registry.design import compatibility
 from registry.design.compatibility import Effect
 from registry.design.compatibility.effects import Example
 from registry.design.record.findings import InvalidRecord
-from registry.formats import importers
-from registry.formats.importers import Folder, ImportOptions, Sides
-from registry.formats.importers.reading import archives
+from registry.importers import Folder, ImportOptions, Sides
+from registry.importers.reading import archives
 from registry.models import Description
 
 CACHE_SECONDS = 86_400

@@ -8,12 +8,12 @@ from dataclasses import asdict
 from django.db import transaction
 from django.utils import timezone
 
+from registry import importers
 from registry.access import permissions
 from registry.design.attached_files import compute_digest
-from registry.formats import importers
-from registry.formats.importers import Note
-from registry.formats.importers.reading import archives
-from registry.formats.importers.reference.entries import Entry, limit_entries
+from registry.importers import Note
+from registry.importers.reading import archives
+from registry.importers.reference.entries import Entry, limit_entries
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.services import locks
 from registry.services.audit import events

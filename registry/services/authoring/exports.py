@@ -4,7 +4,7 @@ from datetime import UTC
 
 from registry.design.record import DesignRecord
 from registry.exporting.markdown import Cover, FullApproval, HistoryRow, Material, SignatureRow
-from registry.formats.importers.descriptions.type_names import index_type_names
+from registry.importers.descriptions.type_names import index_type_names
 from registry.models import (
     AttachedFile,
     Description,

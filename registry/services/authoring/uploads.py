@@ -13,13 +13,13 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
+from registry import importers
 from registry.access import permissions
 from registry.design.attached_files import compute_digest
 from registry.design.record.findings import InvalidRecord
-from registry.formats import importers
-from registry.formats.importers import EncodingQuestion, Folder, ImportOptions, ImportResult
-from registry.formats.importers.reading import encodings
-from registry.formats.importers.reading.folders import in_file
+from registry.importers import EncodingQuestion, Folder, ImportOptions, ImportResult
+from registry.importers.reading import encodings
+from registry.importers.reading.folders import in_file
 from registry.models import ImportRun, Person, Upload
 from registry.services.catalog_names import find_slugs
 from registry.support.errors import Invalid

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from registry import importers
 from registry.design import diff
 from registry.design.change_sets.apis import identify_route
 from registry.design.compatibility import Effect, to_key
@@ -15,9 +16,8 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.field_names import spell_path
 from registry.design.record.findings import InvalidRecord
-from registry.formats import importers
-from registry.formats.importers import updates
-from registry.formats.importers.descriptions.graphql import list_ticks
+from registry.importers import updates
+from registry.importers.descriptions.graphql import list_ticks
 from registry.models import Description, Organisation, Review, Revision, Version, to_version
 from registry.services.authoring import comparisons
 

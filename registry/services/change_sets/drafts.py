@@ -11,7 +11,7 @@ from registry.design.change_sets.summaries import summarize
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.findings import Finding, Severity
 from registry.design.writing import essentials
-from registry.formats.importers.text_settings import list_text_settings
+from registry.importers.text_settings import list_text_settings
 from registry.models import ChangeSetEntry, Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import descriptions, revisions, verdicts

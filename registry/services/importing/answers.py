@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 from registry.design.merge import Side
-from registry.formats.importers import Role, Sides
+from registry.importers import Role, Sides
 from registry.support import names
 
 

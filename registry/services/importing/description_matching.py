@@ -4,9 +4,9 @@ import posixpath
 from collections.abc import Sequence
 from typing import Any
 
+from registry import importers
 from registry.design.change_sets.apis import identify_route
 from registry.design.record.contracts import Contract
-from registry.formats import importers
 from registry.models import Description, Revision
 
 StoredByName = dict[str, Description]

@@ -5,13 +5,13 @@ from dataclasses import dataclass, replace
 
 from django.db import transaction
 
+from registry import importers
 from registry.access import permissions
 from registry.design.attached_files import compute_digest
 from registry.design.diff import compare
 from registry.design.record import documents, pointers
 from registry.design.record.findings import Problem
-from registry.formats import importers
-from registry.formats.importers import Folder, ImportOptions, ImportResult, Sides, event_answers, updates
+from registry.importers import Folder, ImportOptions, ImportResult, Sides, event_answers, updates
 from registry.models import Description, Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import comparisons, descriptions, revisions, starting, uploads

@@ -13,11 +13,11 @@ from registry.access import permissions, withholding
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import essentials
-from registry.formats.importers import Folder, ImportOptions, ImportResult, many_documents
-from registry.formats.importers.documents.design_document import MARKDOWN
-from registry.formats.importers.many_files import read_main_file
-from registry.formats.importers.reading import archives
-from registry.formats.importers.reading.folders import MainFile
+from registry.importers import Folder, ImportOptions, ImportResult, many_documents
+from registry.importers.documents.design_document import MARKDOWN
+from registry.importers.many_files import read_main_file
+from registry.importers.reading import archives
+from registry.importers.reading.folders import MainFile
 from registry.models import Event, Integration, Person, Upload
 from registry.models.audit import IMPORTED
 from registry.services.authoring import uploads

@@ -15,8 +15,8 @@ from registry.design.record.findings import Problem
 from registry.design.record.system_names import SystemNames
 from registry.design.writing import essentials
 from registry.design.writing.renames import rename_systems
-from registry.formats.importers import ImportResult
-from registry.formats.importers.documents.design_document import MARKDOWN
+from registry.importers import ImportResult
+from registry.importers.documents.design_document import MARKDOWN
 from registry.models import Integration, Person, Upload
 from registry.services import locks
 from registry.services.authoring import attachments, integrations, revisions, starting, uploads

@@ -14,7 +14,7 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Problem
 from registry.design.record.system_names import SystemNames
 from registry.design.writing.renames import rename_systems
-from registry.formats.importers import ImportResult
+from registry.importers import ImportResult
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions, starting
 from registry.services.importing import document_links, matching, plans

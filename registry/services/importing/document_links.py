@@ -8,7 +8,7 @@ from urllib.parse import unquote
 
 from registry.design.attached_files import to_attachment_name
 from registry.design.note_markup import list_link_targets
-from registry.formats.importers.reading.folders import MainFile
+from registry.importers.reading.folders import MainFile
 from registry.services.importing.document_batches import Batch
 from registry.support.page_paths import build_path
 

@@ -4,7 +4,7 @@ from django.db.models import Q, QuerySet
 
 from registry.design.diff import compare
 from registry.design.record import documents
-from registry.formats.importers.record_files import RecordFile
+from registry.importers.record_files import RecordFile
 from registry.models import Contribution, Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED
 

@@ -12,9 +12,9 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
+from registry import importers
 from registry.access import permissions
 from registry.design.record.findings import Problem
-from registry.formats import importers
 from registry.models import FollowedSource, Integration, Person
 from registry.outgoing import outgoing_http, remote_files
 from registry.services import locks

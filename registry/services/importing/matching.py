@@ -7,8 +7,8 @@ from typing import Any
 
 from registry.design.record import DesignRecord, documents
 from registry.design.record.base import is_slug
-from registry.formats.importers import ImportResult, Role, Sides
-from registry.formats.importers.base import OPPOSITE
+from registry.importers import ImportResult, Role, Sides
+from registry.importers.base import OPPOSITE
 from registry.models import System
 from registry.services.authoring import starting
 from registry.support import names

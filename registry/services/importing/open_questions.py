@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 
-from registry.formats.importers import Note
-from registry.formats.importers.base_urls import PlacedUrl
+from registry.importers import Note
+from registry.importers.base_urls import PlacedUrl
 from registry.services.importing.plans import ImportPlan
 
 

@@ -10,9 +10,9 @@ from registry.design.definitions.graphql_operations import complete_operation
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import Operation
-from registry.formats.importers import ImportResult
-from registry.formats.importers.base import Offer
-from registry.formats.importers.pairing import pair_items
+from registry.importers import ImportResult
+from registry.importers.base import Offer
+from registry.importers.pairing import pair_items
 from registry.models import Description
 from registry.services.importing import matching
 

@@ -3,14 +3,14 @@
 from dataclasses import dataclass, field
 from typing import Any
 
+from registry import importers
 from registry.design import skeletons
 from registry.design.quantities.plurals import join_words
 from registry.design.record import documents, labels, protocols
 from registry.design.record.system_names import SystemNames
 from registry.design.writing.renames import rename_systems
-from registry.formats import importers
-from registry.formats.importers import ImportResult
-from registry.formats.importers.base_urls import PlacedUrl
+from registry.importers import ImportResult
+from registry.importers.base_urls import PlacedUrl
 from registry.services.authoring import starting
 from registry.services.importing import matching
 from registry.services.importing.answers import Answers

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from registry import importers
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Problem
-from registry.formats import importers
 from registry.models import Description, Person, Revision
 from registry.services.authoring import descriptions, uploads
 from registry.services.importing import description_updates

@@ -7,15 +7,15 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
+from registry import importers
 from registry.design import diff
 from registry.design.merge import Conflict
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing.removals import remove_items
-from registry.formats import importers
-from registry.formats.importers import Description, ImportOptions, ImportResult, Role, Sides, event_answers, updates
-from registry.formats.importers.base_urls import PlacedUrl
-from registry.formats.importers.sheets.spellings import TYPE_OF_PROTOCOL
+from registry.importers import Description, ImportOptions, ImportResult, Role, Sides, event_answers, updates
+from registry.importers.base_urls import PlacedUrl
+from registry.importers.sheets.spellings import TYPE_OF_PROTOCOL
 from registry.models import Environment, Revision, System, Team, Upload
 from registry.services.authoring import uploads
 from registry.services.importing import matching, operation_ticks, repeated_imports

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from registry.formats import importers
+from registry import importers
 from registry.models import Revision, Upload
 from registry.services.authoring import uploads
 from registry.services.importing import matching, operation_ticks, plans, repeated_imports

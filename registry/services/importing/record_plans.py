@@ -4,14 +4,14 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from registry import importers
 from registry.access import permissions
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.rules import house
 from registry.design.rules.texts.privacy import SECRET_RULE
-from registry.formats import importers
-from registry.formats.importers.reading.folders import get_stem
-from registry.formats.importers.record_files import RecordFile, read_house_rules, read_record
+from registry.importers.reading.folders import get_stem
+from registry.importers.record_files import RecordFile, read_house_rules, read_record
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import requirements

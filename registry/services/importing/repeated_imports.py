@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any
 
+from registry import importers
 from registry.design.record import DesignRecord, documents
-from registry.formats import importers
-from registry.formats.importers import updates
+from registry.importers import updates
 from registry.models import Description, Revision
 
 Values = dict[str, Any]

@@ -17,7 +17,7 @@ from django.db import InterfaceError, OperationalError, transaction
 from django.utils import timezone
 
 from registry.design.record.findings import Problem
-from registry.formats.importers.sheets.editors import Editor
+from registry.importers.sheets.editors import Editor
 from registry.models import ImportRun, Person, Upload, sql
 from registry.services.authoring import uploads
 from registry.services.background import acting, queues

@@ -8,7 +8,7 @@ from registry.access import permissions
 from registry.design import diff
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
-from registry.formats.importers.sheets import NewIntegration, SheetContents
+from registry.importers.sheets import NewIntegration, SheetContents
 from registry.models import Event, Person, Revision
 from registry.services.importing.sheet_matching import IMPORT_KINDS, has_same_sides, is_read_otherwise
 

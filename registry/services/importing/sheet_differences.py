@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from registry.design.record import field_names
-from registry.formats.importers.sheets import NewIntegration
-from registry.formats.importers.sheets.model import normalize_name
+from registry.importers.sheets import NewIntegration
+from registry.importers.sheets.model import normalize_name
 
 
 def list_differences(new: NewIntegration, name: str, document: Mapping[str, Any]) -> list[str]:

@@ -11,10 +11,10 @@ from registry.access import permissions
 from registry.design.attached_files import compute_digest
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Problem
-from registry.formats.importers import sheets
-from registry.formats.importers.sheets import NewIntegration, SheetContents
-from registry.formats.importers.sheets.assignments import COLUMN, FIRST_ROW, UNIT, Question
-from registry.formats.importers.sheets.editors import Editor
+from registry.importers import sheets
+from registry.importers.sheets import NewIntegration, SheetContents
+from registry.importers.sheets.assignments import COLUMN, FIRST_ROW, UNIT, Question
+from registry.importers.sheets.editors import Editor
 from registry.models import CustomField, Integration, Person, System, Team
 from registry.services.authoring import (
     descriptions,

@@ -7,8 +7,8 @@ import itertools
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from registry.formats.importers.sheets import NewIntegration, SheetContents
-from registry.formats.importers.sheets.model import TYPES_FROM_PROVIDER
+from registry.importers.sheets import NewIntegration, SheetContents
+from registry.importers.sheets.model import TYPES_FROM_PROVIDER
 from registry.models import Event, Integration, Revision
 from registry.models.audit import IMPORTED
 

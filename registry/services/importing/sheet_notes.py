@@ -5,9 +5,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from registry.design.quantities.plurals import format_count
-from registry.formats.importers.coercion import to_line
-from registry.formats.importers.sheets import SheetContents
-from registry.formats.importers.sheets.assignments import (
+from registry.importers.coercion import to_line
+from registry.importers.sheets import SheetContents
+from registry.importers.sheets.assignments import (
     CALLER,
     COLUMN,
     ENDED,
@@ -19,7 +19,7 @@ from registry.formats.importers.sheets.assignments import (
     WORDS,
     Question,
 )
-from registry.formats.importers.sheets.model import FilePosition
+from registry.importers.sheets.model import FilePosition
 
 MAX_PLACES = 3
 

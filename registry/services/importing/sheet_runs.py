@@ -5,8 +5,8 @@ import json
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from registry.formats.importers.sheets.assignments import COLUMN, WORDS, Question
-from registry.formats.importers.sheets.editors import Editor
+from registry.importers.sheets.assignments import COLUMN, WORDS, Question
+from registry.importers.sheets.editors import Editor
 from registry.models import Person, SheetChoices, Upload
 from registry.services.importing import sheet_imports
 from registry.support.errors import Conflict

@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
 from registry.exporting import pact
-from registry.formats import junit
+from registry.importers import junit
 from registry.models import FailedTest, Revision, ScenarioResult, Version, to_version
 from registry.models.monitoring.scenarios import RETENTION
 

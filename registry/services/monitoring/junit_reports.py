@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.design.record.characters import escape_hidden
-from registry.formats import junit
+from registry.importers import junit
 from registry.models import FailedTest, Integration, Person, System, Version
 from registry.services import locks
 from registry.services.live.effective_results import hash_tests, summarize_names

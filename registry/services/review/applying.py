@@ -8,7 +8,7 @@ from registry.access import permissions
 from registry.design.attached_files import compute_digest
 from registry.design.record import documents
 from registry.design.record.findings import Problem
-from registry.formats.importers.reading.folders import get_stem
+from registry.importers.reading.folders import get_stem
 from registry.models import Integration, Person, Review, Revision
 from registry.services import locks
 from registry.services.authoring import integrations, revisions, uploads

@@ -4,7 +4,7 @@ import gzip
 from typing import Any
 
 from tests.api.odd_texts import TEXTS
-from tests.registry.formats.importers.broken_values import HOSTILE
+from tests.registry.importers.broken_values import HOSTILE
 
 BODIES: dict[str, Any] = {
     **{name: body for name, (_, body, _) in TEXTS.items() if body},

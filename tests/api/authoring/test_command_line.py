@@ -21,7 +21,7 @@ from registry.services.importing.description_updates import Selection
 from tests import sample_data, states
 from tests.drafts import save_section
 from tests.registry.design.compatibility.sample_apis import describe_call
-from tests.registry.formats.importers.samples import PAYMENTS, edit_payments
+from tests.registry.importers.samples import PAYMENTS, edit_payments
 from tests.registry.services.review import signing_steps
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"

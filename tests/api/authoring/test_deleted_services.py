@@ -5,7 +5,7 @@ import json
 import pytest
 
 from registry.design.record import documents
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from registry.models import Integration, Revision
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions

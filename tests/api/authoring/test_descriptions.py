@@ -8,7 +8,7 @@ from django.test import Client
 from registry.models import Description, Event, Integration, System
 from tests import sample_data
 from tests.queries import QueryLimit
-from tests.registry.formats.importers.samples import CATALOG, PAYMENTS, build_zip
+from tests.registry.importers.samples import CATALOG, PAYMENTS, build_zip
 
 HOME = "/api/v1/integrations/orders-to-payments"
 BINARY, JSON = "application/octet-stream", "application/json"

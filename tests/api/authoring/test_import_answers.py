@@ -13,7 +13,7 @@ from tests.console.authoring.importing.imported import LIMITED, get_current_draf
 from tests.console.authoring.importing.previews import resubmit, upload_file
 from tests.console.browsing import sign_in
 from tests.console.marks import select
-from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.importers.corpus import read_sample
 
 BINARY = "application/octet-stream"
 SIDES = {"consumer": "till", "provider": "yard"}

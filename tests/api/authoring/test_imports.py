@@ -8,8 +8,8 @@ import pytest
 from registry.models import Integration, Person, Upload
 from tests.api.authoring.import_bodies import BODIES
 from tests.api.conftest import ClientFactory
-from tests.registry.formats.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
-from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
+from tests.registry.importers.corpus import read_sample
 
 IMPORT = "/api/v1/import"
 BINARY = "application/octet-stream"

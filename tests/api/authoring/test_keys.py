@@ -10,7 +10,7 @@ import pytest
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.design.rules import check
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from registry.models import Integration, Review
 from registry.services.authoring import attachments, readiness, revisions
 from registry.services.review import reviews

@@ -6,7 +6,7 @@ from base64 import b64encode
 import pytest
 from django.db import transaction
 
-from registry.formats import importers
+from registry import importers
 from registry.models import Integration
 from tests import states
 from tests.console.browsing import sign_in

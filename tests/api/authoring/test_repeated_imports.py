@@ -8,7 +8,7 @@ import random
 import pytest
 
 from registry.design.record import documents
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from registry.models import Description
 from registry.services.authoring import revisions
 from tests import sample_data
@@ -16,8 +16,8 @@ from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import sign_in
 from tests.console.marks import select
-from tests.registry.formats.importers.keyless_writes import KEY, PAYOUTS
-from tests.registry.formats.importers.keyless_writes import describe as describe_writes
+from tests.registry.importers.keyless_writes import KEY, PAYOUTS
+from tests.registry.importers.keyless_writes import describe as describe_writes
 
 SLUG = "orders-to-payments"
 SYNC = f"/api/v1/integrations/{SLUG}/descriptions?filename=pets.json&contract=pets"

@@ -11,7 +11,7 @@ from registry.models import Integration, Revision, System, Team
 from tests.console.authoring.importing.imported import load_draft, load_roles
 from tests.console.browsing import read_fragment_form
 from tests.console.document.blocks import parse
-from tests.registry.formats.importers.samples import CATALOG, SHEET
+from tests.registry.importers.samples import CATALOG, SHEET
 
 POLICY = "field:contracts.0.policy"
 SETTINGS = """Source,Target,Protocol,Wait,Limit,Max retries,Purpose,Priority

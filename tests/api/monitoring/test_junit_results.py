@@ -8,7 +8,7 @@ import httpx
 import pytest
 from integration_registry.__main__ import main
 
-from registry.formats import junit
+from registry.importers import junit
 from registry.models import ScenarioResult, to_version
 from registry.services.monitoring import junit_reports, scenario_results
 from registry.services.monitoring.branches import Branch

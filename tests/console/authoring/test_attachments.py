@@ -14,8 +14,8 @@ from tests.console.authoring.importing.imported import get_current_draft
 from tests.console.authoring.importing.previews import resubmit, upload_file
 from tests.console.browsing import markup, sign_in, text
 from tests.drafts import save_section
-from tests.registry.formats.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
-from tests.registry.formats.importers.documents.sample_documents import AGREEMENT, build_word
+from tests.registry.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
+from tests.registry.importers.documents.sample_documents import AGREEMENT, build_word
 from tests.registry.services.review.bundles import rewrite_checksums, unpack_bundle
 
 PAGE = "/integrations/orders-to-payments/"

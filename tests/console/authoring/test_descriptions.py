@@ -5,7 +5,7 @@ import pytest
 from registry.models import Description, FollowedSource, Integration, Review, System, Upload
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
-from tests.registry.formats.importers.samples import PAYMENTS, SHEET, edit_payments
+from tests.registry.importers.samples import PAYMENTS, SHEET, edit_payments
 
 HOME = "/integrations/orders-to-payments"
 API = f"{HOME}/descriptions/payments-api/"

@@ -11,7 +11,7 @@ from registry.services.authoring import revisions
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file
 from tests.console.browsing import form, sign_in, text
 from tests.console.marks import read
-from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.importers.corpus import read_sample
 
 pytestmark = pytest.mark.slow
 STOCK = """

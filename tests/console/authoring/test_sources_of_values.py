@@ -18,7 +18,7 @@ from tests.console.document.blocks import (
     run_command,
     start,
 )
-from tests.registry.formats.importers import corpus
+from tests.registry.importers import corpus
 
 pytestmark = pytest.mark.long("sweeps")
 

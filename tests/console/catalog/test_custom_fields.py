@@ -7,7 +7,7 @@ import pytest
 
 from registry.design.custom_values import Definition
 from registry.design.rules import house
-from registry.formats.importers.record_files import read_house_rules
+from registry.importers.record_files import read_house_rules
 from registry.models import CustomField, System
 from registry.services.authoring import integrations, revisions
 from registry.services.catalog import custom_fields

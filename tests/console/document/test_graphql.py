@@ -23,7 +23,7 @@ from tests.console.document.blocks import (
     start,
     store,
 )
-from tests.registry.formats.importers.documents.sample_documents import import_file
+from tests.registry.importers.documents.sample_documents import import_file
 
 RETRY = {
     "max_retries": 2,

@@ -4,7 +4,7 @@ import pytest
 
 from registry.design.diff.consequences import assess
 from registry.design.record import DesignRecord
-from registry.formats.importers.documents.settings import parse_message_retry
+from registry.importers.documents.settings import parse_message_retry
 from registry.models import Release, Role
 from registry.services.authoring import revisions
 from registry.services.live import releases

@@ -13,7 +13,7 @@ from model_bakery import baker
 
 from registry.design.record import documents
 from registry.document.blocks.listing import build_tree
-from registry.formats.importers import read
+from registry.importers import read
 from registry.models import System
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, read_text, store

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from registry.design.record import SECTIONS, documents
-from registry.formats.importers import Folder
+from registry.importers import Folder
 from registry.services.authoring import descriptions, revisions
 from registry.services.importing import description_updates
 from registry.services.review import submitting

@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.formats.importers import Folder
+from registry.importers import Folder
 from registry.models import Revision
 from registry.services.importing import description_updates
 from registry.services.review import reviews

@@ -7,7 +7,7 @@ from registry.design.rules import check
 from registry.design.writing.annotations import follow_places
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import Identities
-from registry.formats.importers import read
+from registry.importers import read
 from tests.registry.exporting.samples import export
 
 RECORD = documents.parse(

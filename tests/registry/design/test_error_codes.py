@@ -4,12 +4,12 @@ from itertools import permutations
 
 import pytest
 
+from registry import importers
 from registry.delivery.document import compile_settings
 from registry.design import diff
 from registry.design.record import documents, pointers
 from registry.design.rules import check
-from registry.formats import importers
-from registry.formats.importers.updates import PREFER_FILE, apply_update
+from registry.importers.updates import PREFER_FILE, apply_update
 from tests.registry.exporting.samples import export
 
 LOCKED = {"status": "409", "code": "LOCKED", "action": "retry_with_backoff"}

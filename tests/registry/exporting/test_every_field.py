@@ -11,7 +11,7 @@ from registry.design.record import documents, pointers
 from registry.design.record.answers import Answer
 from registry.design.record.base import Part, holds_parts
 from registry.exporting.flow import build_flow
-from registry.formats.importers import read
+from registry.importers import read
 from tests.full_record import FULL, choose_value
 from tests.registry.design.rules.filled_template import REST, edit
 

@@ -12,8 +12,7 @@ import yaml
 from hypothesis import given
 from jsonschema import Draft202012Validator
 
-from registry import exporting
-from registry.formats import importers
+from registry import exporting, importers
 from tests import tools
 from tests.registry.exporting.samples import export, export_demo, load_demo
 from tests.strategies import records

@@ -14,7 +14,7 @@ from markdown_it import MarkdownIt
 
 from registry.design.record import DesignRecord, characters, documents
 from registry.exporting.markdown import EXPORT_MARK, Cover, FullApproval, HistoryRow, SignatureRow, write_markdown
-from registry.formats.importers import read
+from registry.importers import read
 from server.places import PROJECT
 from tests.registry.exporting.template_headings import HEADINGS, SEED
 from tests.strategies import records

@@ -11,7 +11,7 @@ from jsonschema import Draft202012Validator
 from registry.design.record import DesignRecord, documents
 from registry.design.untrusted import parse_untrusted
 from registry.exporting.yaml_json import write_json, write_yaml
-from registry.formats.importers import read
+from registry.importers import read
 from server.places import PROJECT
 from tests.strategies import records
 

@@ -12,7 +12,7 @@ from registry.design.record import documents
 from registry.exporting.printing.blocks import join_runs
 from registry.exporting.printing.document import build_document
 from registry.exporting.printing.word import write_word
-from registry.formats.importers.descriptions.type_names import index_type_names
+from registry.importers.descriptions.type_names import index_type_names
 
 from .samples import COVER
 

@@ -7,10 +7,10 @@ import pytest
 from django.conf import settings
 
 from registry.design.record.findings import InvalidRecord
-from registry.formats.importers import MAX_FILE_SIZE, read_folder
+from registry.importers import MAX_FILE_SIZE, read_folder
 from registry.outgoing import remote_files
 from registry.outgoing.remote_files.git_hosts import locate
-from tests.registry.formats.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
+from tests.registry.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
 
 pytestmark = pytest.mark.quick
 

@@ -4,8 +4,8 @@ import unicodedata
 
 import pytest
 
-from registry.formats.importers import read
-from registry.formats.importers.coercion import to_kebab_case, to_slug
+from registry.importers import read
+from registry.importers.coercion import to_kebab_case, to_slug
 from registry.support import names
 
 

@@ -1,7 +1,7 @@
 """Files to import, and functions that read the imported records."""
 
 from registry.models import Integration, Revision
-from tests.registry.formats.importers.documents.document_shapes import CONTRACT
+from tests.registry.importers.documents.document_shapes import CONTRACT
 
 
 def get_current_draft(slug: str) -> Revision:

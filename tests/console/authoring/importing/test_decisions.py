@@ -3,11 +3,11 @@
 import pytest
 from bs4 import BeautifulSoup
 
-from registry.formats.importers import ImportOptions, read
+from registry.importers import ImportOptions, read
 from registry.models import System, Team
 from tests.console.authoring.importing.previews import resubmit, upload_file
 from tests.console.browsing import form
-from tests.registry.formats.importers.documents.document_shapes import CONTRACT
+from tests.registry.importers.documents.document_shapes import CONTRACT
 from tests.sample_data import get_group
 
 ENDPOINT = "#### Request Contract\n\nEndpoint: GET https://uat.example.com/v1/a\n\n"

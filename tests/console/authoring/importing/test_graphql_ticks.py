@@ -4,7 +4,7 @@ import pytest
 from django.urls import reverse
 
 from registry.design.record import addresses
-from registry.formats.importers import Folder
+from registry.importers import Folder
 from registry.services.authoring import verdicts
 from registry.services.importing import description_updates
 from tests.console.document.blocks import SLUG, load_revision, parse, read_text, start, store

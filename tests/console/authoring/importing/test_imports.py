@@ -10,7 +10,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from django.test import Client
 from django.urls import reverse
 
-from registry.formats.importers import MAX_FILE_SIZE
+from registry.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
 from registry.services.review import submitting
 from tests import sample_data
@@ -20,8 +20,8 @@ from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, NEW, r
 from tests.console.browsing import form, text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
-from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
-from tests.registry.formats.importers.keyless_writes import PAYOUTS, describe, list_repeated_calls
+from tests.registry.importers.corpus import LARGE_API, if_public, read_sample, sample
+from tests.registry.importers.keyless_writes import PAYOUTS, describe, list_repeated_calls
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ import pytest
 from bs4 import BeautifulSoup
 
 from registry.design.writing.essentials import Essentials
-from registry.formats.importers.reading import archives
+from registry.importers.reading import archives
 from registry.models import Integration, Organisation, Review, SignOff, System, Team, Upload
 from registry.services.authoring import integrations
 from registry.services.background import acting

@@ -4,7 +4,7 @@ import pytest
 
 from registry.models import Integration
 from tests.console.browsing import sign_in, text
-from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.importers.corpus import read_sample
 
 from .imported import get_current_draft
 from .previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file

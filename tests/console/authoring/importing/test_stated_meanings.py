@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from registry.formats import importers
+from registry import importers
 from tests.console.browsing import sign_in, text
 from tests.console.marks import select
 

@@ -12,9 +12,9 @@ from registry.services.authoring import descriptions, revisions, verdicts
 from registry.services.review import submitting
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, insert_usual
-from tests.registry.formats.importers.corpus import LARGE_API, sample
-from tests.registry.formats.importers.described_calls import KEY, READ, WRITE, describe_calls, describe_place
-from tests.registry.formats.importers.public_files import EXPECTED
+from tests.registry.importers.corpus import LARGE_API, sample
+from tests.registry.importers.described_calls import KEY, READ, WRITE, describe_calls, describe_place
+from tests.registry.importers.public_files import EXPECTED
 
 from .imported import get_current_draft
 from .previews import resubmit, upload_file

@@ -8,7 +8,7 @@ from tests.console.authoring.importing.imported import LIMITED
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import text as read_page
 from tests.console.marks import select
-from tests.registry.formats.importers.documents.document_shapes import CONTRACT
+from tests.registry.importers.documents.document_shapes import CONTRACT
 
 OVERVIEW = "\n\n## 1. Overview\n\nType: Synchronous\n\nCriticality: Low\n\nRTO: 2h"
 ANSWERS = {"create": "1", "name": "Refunds", "provider": "payment-service", "consumer": "order-service"}

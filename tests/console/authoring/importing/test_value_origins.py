@@ -6,8 +6,8 @@ import pytest
 
 from tests.api.conftest import client_for  # noqa: F401
 from tests.console.browsing import sign_in
-from tests.registry.formats.importers.corpus import SAMPLES_DIR, sample
-from tests.registry.formats.importers.public_files import EXPECTED
+from tests.registry.importers.corpus import SAMPLES_DIR, sample
+from tests.registry.importers.public_files import EXPECTED
 
 from .imported import get_current_draft
 from .previews import resubmit, upload_file

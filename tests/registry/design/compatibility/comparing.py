@@ -1,7 +1,7 @@
 import json
 
+from registry import importers
 from registry.design import compatibility
-from registry.formats import importers
 
 
 def compare_texts(old, new, filename="api.json"):

@@ -3,13 +3,13 @@
 import pytest
 import yaml
 
+from registry import importers
 from registry.design import compatibility
 from registry.design.record import documents
 from registry.design.rules import check
 from registry.exporting.asyncapi import write_asyncapi
 from registry.exporting.markdown import Cover
 from registry.exporting.openapi import write_openapi
-from registry.formats import importers
 from tests.registry.design.compatibility.comparing import compare_texts
 from tests.registry.design.compatibility.sample_apis import build_api, build_get
 

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
+from registry import importers
 from registry.design.compatibility import find_worst
 from registry.design.diff import compare, judge_records
 from registry.design.record import documents
-from registry.formats import importers
 from tests.registry.design.compatibility.comparing import compare_texts
 from tests.registry.design.compatibility.sample_apis import BASIC, INFO, describe_call
 

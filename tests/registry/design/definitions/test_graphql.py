@@ -4,7 +4,7 @@ import pytest
 
 from registry.design.definitions import graphql
 from tests.registry.design.definitions.graphql_samples import HOSTILE, SHOP
-from tests.registry.formats.importers.corpus import if_public, sample
+from tests.registry.importers.corpus import if_public, sample
 
 
 def test_schema_yields_operations_and_types() -> None:

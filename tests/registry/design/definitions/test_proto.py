@@ -10,7 +10,7 @@ from registry.design.definitions import proto
 from registry.design.definitions.proto import Field, Message, Method, wellknown
 from registry.design.definitions.syntax_problems import ParseError
 from tests.registry.design.definitions.proto_samples import HOSTILE
-from tests.registry.formats.importers.corpus import if_public, read_sample, sample
+from tests.registry.importers.corpus import if_public, read_sample, sample
 
 from . import protoc
 

@@ -5,7 +5,7 @@ import pytest
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.design.rules import house
-from registry.formats.importers.record_files import read_house_rules
+from registry.importers.record_files import read_house_rules
 from tests import sample_data
 
 RECORD = documents.parse(sample_data.build_document(sla={"rto": "PT1H"}))

@@ -10,7 +10,7 @@ from registry.services.importing import followed_sources
 from registry.services.importing.description_updates import Selection
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data, states
-from tests.registry.formats.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
+from tests.registry.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
 
 
 def follow(host, by, path="api/openapi.yaml", **options):

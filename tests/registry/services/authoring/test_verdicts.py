@@ -18,7 +18,7 @@ from registry.access import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents
 from registry.document.reading.field_descriptions import render_descriptions
-from registry.formats.importers import Folder
+from registry.importers import Folder
 from registry.models import Description, Event, Integration, Notice, Organisation, Review, Revision
 from registry.services.authoring import consumers, integrations, readiness, revisions, verdicts
 from registry.services.importing import description_updates
