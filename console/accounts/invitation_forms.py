@@ -13,9 +13,9 @@ from django.db.models import F, Q, Value
 from django.db.models.functions import Lower
 
 from console.accounts.people_forms import AccessForm, list_role_choices
-from registry.formats.pasted import addresses
-from registry.formats.pasted.addresses import Addressee
-from registry.formats.pasted.tables import Question, UnclearTable
+from registry.document.pasted import addresses
+from registry.document.pasted.addresses import Addressee
+from registry.document.pasted.tables import Question, UnclearTable
 from registry.models import Person, Team
 from registry.models.reorganisations import select_unmerged_teams
 from registry.services.accounts.people import Access

@@ -14,8 +14,8 @@ from registry.document import sealing, table_layouts
 from registry.document.blocks.listing import build_tree
 from registry.document.inputs.edits import Edit, Outcome, TypedText, UnsavedText
 from registry.document.nodes import NEW_ROW, Node
+from registry.document.pasted import tables
 from registry.document.pickers import Names
-from registry.formats.pasted import tables
 from registry.models import Revision
 
 

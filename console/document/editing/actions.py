@@ -26,7 +26,7 @@ from registry.document.blocks.listing import build_tree
 from registry.document.inputs import typed_values
 from registry.document.inputs.edits import TypedText
 from registry.document.nodes import Node
-from registry.formats.pasted import UnreadableText, json_bodies
+from registry.document.pasted import UnreadableText, json_bodies
 from registry.models import Team
 from registry.services.authoring import revisions
 from registry.services.catalog import entries

@@ -6,7 +6,7 @@ from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.blocks.operations import OperationList
 from registry.document.inputs import graphql_queries
 from registry.document.nodes import Node
-from registry.formats.pasted import UnreadableText, curl
+from registry.document.pasted import UnreadableText, curl
 
 
 def add_items(record: DesignRecord, items: Node, text: str, slug: str) -> tuple[DesignRecord, list[str]]:

@@ -11,9 +11,9 @@ from registry.design.writing import leftovers
 from registry.design.writing.drafts import Draft
 from registry.document.inputs import typed_values
 from registry.document.inputs.edits import Edit, Outcome
-from registry.formats.pasted import UnreadableText
-from registry.formats.pasted.lacking_rows import UnclearRemoval
-from registry.formats.pasted.tables import UnclearTable
+from registry.document.pasted import UnreadableText
+from registry.document.pasted.lacking_rows import UnclearRemoval
+from registry.document.pasted.tables import UnclearTable
 from registry.models import DraftEdit, Revision
 from registry.services.authoring import editing
 from registry.services.validation import is_storable

@@ -5,7 +5,7 @@ from registry.design.record import addresses
 from registry.document import offers
 from registry.document.inputs import typed_values
 from registry.document.note_places import find_chapter
-from registry.formats.pasted.note_tables import convert_cells
+from registry.document.pasted.note_tables import convert_cells
 from registry.support.errors import Conflict
 
 

@@ -9,10 +9,10 @@ from registry.design.fields.specs import Spec
 from registry.document import table_layouts
 from registry.document.inputs.cells import normalize_label
 from registry.document.nodes import Node
-from registry.formats.pasted import UnreadableText
-from registry.formats.pasted.cells import Row, count_filled
-from registry.formats.pasted.layout_headings import LAYOUT, POSITIONS
-from registry.formats.pasted.tables import Target
+from registry.document.pasted import UnreadableText
+from registry.document.pasted.cells import Row, count_filled
+from registry.document.pasted.layout_headings import LAYOUT, POSITIONS
+from registry.document.pasted.tables import Target
 from registry.importers.documents.template import find_table_for_list
 from registry.importers.documents.upright_tables import LISTS_OF_FIELDS
 from registry.importers.sheets.flags import add_opposites, recognize_flags

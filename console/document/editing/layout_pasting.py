@@ -20,10 +20,10 @@ from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import InvalidRecord
 from registry.document.inputs import typed_values
 from registry.document.nodes import Node
-from registry.formats.pasted import UnreadableText
-from registry.formats.pasted.layout_headings import LAYOUT, POSITIONS
-from registry.formats.pasted.layouts import PastedLayout, parse_columns, parse_layout
-from registry.formats.pasted.tables import Table
+from registry.document.pasted import UnreadableText
+from registry.document.pasted.layout_headings import LAYOUT, POSITIONS
+from registry.document.pasted.layouts import PastedLayout, parse_columns, parse_layout
+from registry.document.pasted.tables import Table
 
 Plain = dict[str, Any]
 ONE_EARLY = "The first field starts in the last position of another. Check whether the starts are counted from 0."

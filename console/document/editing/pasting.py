@@ -19,12 +19,12 @@ from registry.document import table_layouts
 from registry.document.inputs import typed_values
 from registry.document.inputs.cells import to_control_text
 from registry.document.nodes import NEW_ROW, Node
+from registry.document.pasted import UnreadableText
+from registry.document.pasted.lacking_rows import is_removal_wanted
+from registry.document.pasted.layout_headings import LAYOUT
+from registry.document.pasted.layouts import join_description
+from registry.document.pasted.tables import SKIP, Table, read_table
 from registry.document.pickers import Names
-from registry.formats.pasted import UnreadableText
-from registry.formats.pasted.lacking_rows import is_removal_wanted
-from registry.formats.pasted.layout_headings import LAYOUT
-from registry.formats.pasted.layouts import join_description
-from registry.formats.pasted.tables import SKIP, Table, read_table
 from registry.importers.sheets import flags
 from registry.services.catalog_names import MODELS
 

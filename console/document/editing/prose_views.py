@@ -15,7 +15,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.access.scoping.people import select_people
 from registry.design.record.findings import InvalidRecord
-from registry.formats.pasted import rich_text
+from registry.document.pasted import rich_text
 from registry.models import Integration, Person
 from registry.services.authoring import attachments, revisions
 from registry.services.validation import is_storable

@@ -13,9 +13,9 @@ from registry.document import safety
 from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.inputs import typed_values
 from registry.document.nodes import Block, Node
+from registry.document.pasted import PastedItem
 from registry.document.pickers import Names
 from registry.document.wording import format_value
-from registry.formats.pasted import PastedItem
 from registry.importers.documents.phrases import split_statuses
 
 

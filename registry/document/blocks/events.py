@@ -7,8 +7,8 @@ from registry.design.writing import new_items
 from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.inputs import typed_values
 from registry.document.nodes import Block, Node
+from registry.document.pasted import PastedItem, UnreadableText, json_bodies
 from registry.document.pickers import Names
-from registry.formats.pasted import PastedItem, UnreadableText, json_bodies
 
 
 class EventList(ListBlock):

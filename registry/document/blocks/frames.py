@@ -2,7 +2,7 @@
 
 from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.nodes import Block, Node
-from registry.formats.pasted import PastedItem
+from registry.document.pasted import PastedItem
 
 
 class FrameList(ListBlock):

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.document.nodes import Block, Node
-from registry.formats.pasted import PastedItem, UnreadableText
+from registry.document.pasted import PastedItem, UnreadableText
 from registry.support.names import derive_slug
 
 

@@ -3,8 +3,8 @@
 from registry.design.writing import new_items
 from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.nodes import Block, Node
-from registry.formats.pasted import PastedItem
-from registry.formats.pasted.note_tables import convert_cells
+from registry.document.pasted import PastedItem
+from registry.document.pasted.note_tables import convert_cells
 
 MAX_TITLE_LENGTH = 120
 

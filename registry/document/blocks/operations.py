@@ -15,8 +15,8 @@ from registry.design.writing.deriving import strip_base_url
 from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.inputs import typed_values
 from registry.document.nodes import Block, Node
+from registry.document.pasted import PastedItem, UnreadableText, curl
 from registry.document.pickers import Names
-from registry.formats.pasted import PastedItem, UnreadableText, curl
 from registry.importers.coercion import make_unique
 
 _REQUEST_LINE = re.compile(rf"({'|'.join(get_args(Method))})\s+(\S+)(?:\s+HTTP/[\d.]+)?(?:\s+(.+))?$", re.IGNORECASE)

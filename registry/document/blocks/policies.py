@@ -16,8 +16,8 @@ from registry.document.blocks.lists import ListBlock, NewLine
 from registry.document.blocks.operations import find_graphql_names
 from registry.document.inputs import statuses, typed_values
 from registry.document.nodes import Block, Node
+from registry.document.pasted import PastedItem
 from registry.document.pickers import Names
-from registry.formats.pasted import PastedItem
 from registry.services.catalog_names import find_slugs
 
 _IN_A_ROW = re.compile(r"([0-9]+) (?:(?:failures |errors )?in a row|consecutive(?: failures| errors)?)", re.IGNORECASE)

@@ -4,8 +4,8 @@ from typing import Annotated, Literal
 
 from pydantic import BaseModel, Field
 
-from registry.formats.pasted.lacking_rows import RemovalQuestion
-from registry.formats.pasted.tables import Question
+from registry.document.pasted.lacking_rows import RemovalQuestion
+from registry.document.pasted.tables import Question
 
 PlaceId = Annotated[str, Field(pattern=r"^[A-Za-z0-9_.~-]*$", max_length=500)]
 Key = Annotated[str, Field(pattern=r"^[A-Za-z0-9-]*$", max_length=40)]

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from registry.design.definitions import graphql
 from registry.design.definitions.syntax_problems import ParseError
-from registry.formats.pasted import UnreadableText
+from registry.document.pasted import UnreadableText
 
 
 @dataclass(frozen=True, slots=True)

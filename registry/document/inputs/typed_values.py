@@ -13,8 +13,8 @@ from registry.document.fields import lists, quantity_fields
 from registry.document.fields.text import parse_control
 from registry.document.inputs import answers, statuses
 from registry.document.nodes import Node
-from registry.formats.pasted import UnreadableText
-from registry.formats.pasted.note_tables import convert_cells
+from registry.document.pasted import UnreadableText
+from registry.document.pasted.note_tables import convert_cells
 from registry.services import catalog_names
 from registry.support.names import derive_slug
 

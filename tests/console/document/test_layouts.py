@@ -6,10 +6,10 @@ import pytest
 
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
-from registry.formats.pasted import UnreadableText
-from registry.formats.pasted.layout_headings import LAYOUT
-from registry.formats.pasted.layouts import parse_layout
-from registry.formats.pasted.tables import UnclearTable, read_table
+from registry.document.pasted import UnreadableText
+from registry.document.pasted.layout_headings import LAYOUT
+from registry.document.pasted.layouts import parse_layout
+from registry.document.pasted.tables import UnclearTable, read_table
 from registry.services.authoring import revisions
 from tests.console.browsing import text
 from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, PlainForm, load_revision, start

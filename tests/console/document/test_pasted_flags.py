@@ -6,9 +6,9 @@ import pytest
 
 from registry.design.fields.specs import get_column_specs, get_specs
 from registry.design.record import DesignRecord, addresses, documents
-from registry.formats.pasted.layout_headings import LAYOUT
-from registry.formats.pasted.layouts import parse_layout
-from registry.formats.pasted.tables import read_table
+from registry.document.pasted.layout_headings import LAYOUT
+from registry.document.pasted.layouts import parse_layout
+from registry.document.pasted.tables import read_table
 from tests.console.browsing import read_fragment_form, sign_in
 from tests.console.document.blocks import Window, load_revision, load_root, parse, store
 

@@ -5,9 +5,9 @@ import html
 import pytest
 from bs4 import BeautifulSoup
 
+from registry.document.pasted.rich_text import read_prose
 from registry.exporting.markdown.cells import escape
 from registry.exporting.note_html import render_note
-from registry.formats.pasted.rich_text import read_prose
 
 PATHS = [
     r"\\fs01\clearing\_out",

@@ -7,7 +7,7 @@ import pytest
 from registry.design.definitions import schemas
 from registry.design.record import documents, pointers
 from registry.design.rules import check
-from registry.formats.pasted import curl
+from registry.document.pasted import curl
 from tests.registry.design.rules.filled_template import edit
 from tests.registry.exporting.samples import export
 

@@ -1,6 +1,6 @@
 """Pasted text is split into cells."""
 
-from registry.formats.pasted.cells import split_in_every_way
+from registry.document.pasted.cells import split_in_every_way
 
 
 def test_a_cell_of_markdown_that_is_only_code_loses_its_marks():

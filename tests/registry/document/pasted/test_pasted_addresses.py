@@ -7,8 +7,8 @@ from itertools import permutations
 
 import pytest
 
-from registry.formats.pasted.addresses import Addressee, parse
-from registry.formats.pasted.tables import UnclearTable
+from registry.document.pasted.addresses import Addressee, parse
+from registry.document.pasted.tables import UnclearTable
 
 PEOPLE = [
     ("Ann", "Archer", "Ann.Archer@Example.com"),

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.formats.pasted import UnreadableText, curl, json_bodies
+from registry.document.pasted import UnreadableText, curl, json_bodies
 
 URL = "https://api.example.com/refunds"
 SECRET = "planted9value"

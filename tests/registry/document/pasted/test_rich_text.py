@@ -1,6 +1,6 @@
 """HTML from the clipboard, in the shapes that wikis and Word write."""
 
-from registry.formats.pasted import rich_text
+from registry.document.pasted import rich_text
 
 
 def write_word_item(level, marker, text):
