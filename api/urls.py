@@ -20,6 +20,7 @@ from api.change_sets import change_sets
 from api.configuration import entries, files, personal_tokens
 from api.dead_letters import letters
 from api.exporting import exports
+from api.file_deliveries import file_deliveries
 from api.guide import pages
 from api.live import (
     instances,
@@ -40,7 +41,6 @@ from api.monitoring import (
     alerts,
     badge,
     failed_tests,
-    file_deliveries,
     health,
     metrics,
     observations,

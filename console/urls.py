@@ -83,12 +83,13 @@ from console.document import page as document
 from console.document.editing import form_views, prose_views, script_views
 from console.document.editing import history as draft_history
 from console.exporting import exports
+from console.file_deliveries import file_excuses
 from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
-from console.monitoring import alertmanager, alerts, dismissed_tests, file_excuses, report_results, synthetic_checks
+from console.monitoring import alertmanager, alerts, dismissed_tests, report_results, synthetic_checks
 from console.monitoring.observations import actions as observation_actions
 from console.monitoring.observations import calls as observed_calls
 from console.monitoring.observations import telemetry

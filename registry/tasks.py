@@ -18,13 +18,13 @@ from registry.dead_letters.connecting import connections, consumer_lag, depths, 
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
 from registry.document.sheet_editor import load_editor
+from registry.file_deliveries import settling
 from registry.inbox import announcing as inbox_announcing
 from registry.services import obstacles, outbox
 from registry.services.accounts import delegations
 from registry.services.authoring import attachments, lifecycle, rechecks, review_dates, surveys, uploads
 from registry.services.background import back_off, heartbeats, queues, turns
 from registry.services.change_sets import previews, runs
-from registry.services.file_deliveries import settling
 from registry.services.importing import followed_sources
 from registry.services.importing import runs as import_runs
 from registry.services.live import instances, overrides, rollouts, schedules

@@ -9,11 +9,11 @@ from django.db import connection
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
+from registry.file_deliveries.metric import iter_samples
 from registry.formats.monitoring.proof_rules import TEST_LABELS, TEST_METRIC
 from registry.models import FileFeed
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.alerting import TEST_DURATION
-from registry.services.file_deliveries.metric import iter_samples
 from registry.services.monitoring.waiting_letters import WAITING
 
 

@@ -10,9 +10,9 @@ from django.urls import reverse
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.file_deliveries.histories import MAX_LISTED
+from registry.file_deliveries.punctuality import FileHistory, Outcome, describe_margin
 from registry.models import FileRun
-from registry.services.file_deliveries.histories import MAX_LISTED
-from registry.services.file_deliveries.punctuality import FileHistory, Outcome, describe_margin
 from registry.services.monitoring.promises.evidence import Evidence
 
 TONES: dict[str, str] = {Outcome.IN_TIME: "good", Outcome.LATE: "bad", Outcome.MISSING: "bad"}

@@ -40,6 +40,7 @@ from .dead_letters.marks import DatabaseMark
 from .dead_letters.reasons import LetterReason
 from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
+from .file_deliveries import FileDelivery, FileExcuse, FileFeed, FileRun
 from .live.instances import Instance, InstanceReport, SharedLimit
 from .live.overrides import Override
 from .live.promotions import PendingPromotion
@@ -51,7 +52,6 @@ from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedR
 from .monitoring.alerts import Alert
 from .monitoring.conditions import Judgement, StoredCondition
 from .monitoring.disruptions import Disruption, DisruptionWatch
-from .monitoring.file_deliveries import FileDelivery, FileExcuse, FileFeed, FileRun
 from .monitoring.health import ObservedReading
 from .monitoring.health_points import HealthPoint
 from .monitoring.messages import MessageHour

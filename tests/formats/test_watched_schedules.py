@@ -8,11 +8,10 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.design.definitions.due_times import Timing
+from registry.file_deliveries import excuses, folders, settling
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.models import FileFeed, FileRun, Integration, SyntheticCheck
 from registry.outgoing.outgoing_http import RequestError
-from registry.outgoing.probes import folders
-from registry.services.file_deliveries import excuses, settling
 from registry.services.operations import upgrade_schedules
 from tests.overviews.clearing import Clearing, list_notified
 from tests.overviews.company import Company

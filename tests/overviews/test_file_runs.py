@@ -10,9 +10,9 @@ from django.utils import timezone
 
 from registry.design.definitions.due_times import Timing
 from registry.document.next_runs import build_preview
+from registry.file_deliveries import excuses, recording, settling
+from registry.file_deliveries.folders import Listing
 from registry.models import Event, FileExcuse, FileRun, Integration, Person, Release, SyntheticCheck, System
-from registry.outgoing.probes.folders import Listing
-from registry.services.file_deliveries import excuses, recording, settling
 from registry.services.live import releases
 from registry.services.monitoring import synthetic_checks
 from registry.services.monitoring.promises import storing

@@ -7,11 +7,11 @@ from datetime import UTC, datetime
 from importlib import import_module
 
 from registry.design.record.durations import format_ms
+from registry.file_deliveries.folders import Files, Listing, build_listing, require_recent
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
 from registry.outgoing.probes import token_cache
 from registry.outgoing.probes.access import Access
-from registry.outgoing.probes.folders import Files, Listing, build_listing, require_recent
 from registry.outgoing.probes.tokens import CredentialsError, Issuer
 
 

@@ -11,9 +11,9 @@ from functools import partial
 from itertools import islice
 from urllib.parse import unquote, urlsplit
 
+from registry.file_deliveries import folders
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing import outgoing_routes
-from registry.outgoing.probes import folders
 from registry.outgoing.probes.access import Access
 
 UNKNOWN_COMMAND = ("500", "502")

@@ -7,10 +7,10 @@ from urllib.parse import unquote, urlsplit
 
 import asyncssh
 
+from registry.file_deliveries import folders
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing import outgoing_routes
 from registry.outgoing.outgoing_http import RequestError
-from registry.outgoing.probes import folders
 from registry.outgoing.probes.access import Access
 
 asyncssh.set_log_level(logging.WARNING)

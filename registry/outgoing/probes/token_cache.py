@@ -7,9 +7,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
+from registry.file_deliveries.folders import Files
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.probes.access import Access, RefusedError
-from registry.outgoing.probes.folders import Files
 from registry.outgoing.probes.tokens import TIMEOUT_S, Issuer, fetch_token
 
 MAX_TOKENS = 10_000

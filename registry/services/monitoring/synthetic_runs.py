@@ -13,6 +13,7 @@ from django.db import connection, transaction
 from django.db.models import OuterRef
 from django.utils import timezone
 
+from registry.file_deliveries import excuses, recording
 from registry.formats.monitoring.synthetic_requests import (
     Brokers,
     CannotCheck,
@@ -26,7 +27,6 @@ from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.outgoing import probes
 from registry.outgoing.probes import Access, Result
 from registry.outgoing.probes.tokens import Issuer
-from registry.services.file_deliveries import excuses, recording
 from registry.services.live import checked_versions
 from registry.services.monitoring import synthetic_checks
 

@@ -8,8 +8,8 @@ from django.utils import timezone
 
 from registry.design.definitions import schedules
 from registry.design.definitions.due_times import Timing
+from registry.file_deliveries.punctuality import Terms, list_terms
 from registry.models import FileExcuse, FileFeed, OutboxMessage, Release, SyntheticCheck
-from registry.services.file_deliveries.punctuality import Terms, list_terms
 
 KIND = "upgrade.schedules_watched"
 EXCUSED_FOR = timedelta(days=3_650)

@@ -8,11 +8,11 @@ from typing import Any
 from registry.delivery.rollouts import hash_instance_name
 from registry.design.quantities.plurals import join_words
 from registry.design.record.documents import to_canonical_bytes
+from registry.file_deliveries import settling
 from registry.models import Override, PendingPromotion, Person, Release, ReleaseCounter, Rollout, ScheduledRelease
 from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import compared_contracts, outbox
 from registry.services.audit import events
-from registry.services.file_deliveries import settling
 from registry.services.live import checked_versions
 from registry.services.live.plans import endings
 from registry.services.live.plans.obstacles import RELEASE_TO_ALL

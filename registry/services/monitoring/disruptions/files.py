@@ -5,8 +5,8 @@ from datetime import timedelta
 
 from django.utils import timezone
 
+from registry.file_deliveries.histories import MAX_LISTED, load_histories, load_terms
 from registry.models import DisruptionWatch, Environment, FileFeed, Integration
-from registry.services.file_deliveries.histories import MAX_LISTED, load_histories, load_terms
 from registry.services.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.support.page_paths import build_path
 

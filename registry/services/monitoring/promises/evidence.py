@@ -11,6 +11,8 @@ from django.utils import timezone
 
 from registry.delivery import features
 from registry.design.record import DesignRecord
+from registry.file_deliveries.histories import load_histories
+from registry.file_deliveries.punctuality import FileHistory, list_terms
 from registry.models import (
     Broker,
     DeadLetterSource,
@@ -27,8 +29,6 @@ from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.messages import Consumption, RunningConsumers, load_consumption, load_running_consumers
-from registry.services.file_deliveries.histories import load_histories
-from registry.services.file_deliveries.punctuality import FileHistory, list_terms
 from registry.services.live import board, effective_results
 from registry.services.monitoring import designs
 from registry.services.monitoring.alerting import evidence as alerting

@@ -6,7 +6,7 @@ from functools import partial
 
 from registry.design.definitions.due_times import NO_FURTHER_RUN
 from registry.design.record import DesignRecord
-from registry.services.file_deliveries.punctuality import FileHistory, Outcome
+from registry.file_deliveries.punctuality import FileHistory, Outcome
 from registry.services.monitoring.promises.evidence import Evidence
 from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 

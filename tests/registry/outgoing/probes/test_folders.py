@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 import pytest
 
 from registry.design.definitions.due_times import Timing
+from registry.file_deliveries.folders import Listing, require_recent
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import RequestError
-from registry.outgoing.probes.folders import Listing, require_recent
 
 BUSINESS_DAYS = "business days at 02:00 UTC"
 

@@ -6,9 +6,9 @@ from typing import Any
 from django.db.models import QuerySet
 from django.utils import timezone
 
+from registry.file_deliveries.histories import load_histories, load_terms
+from registry.file_deliveries.punctuality import Outcome
 from registry.models import FileFeed
-from registry.services.file_deliveries.histories import load_histories, load_terms
-from registry.services.file_deliveries.punctuality import Outcome
 
 
 def iter_samples(feeds: QuerySet[FileFeed]) -> Iterator[tuple[Any, bool]]:

@@ -10,8 +10,8 @@ from django.db.models import Exists, JSONField, OuterRef, QuerySet
 
 from registry.design.definitions.due_times import NEVER, Run, Timing
 from registry.design.record.documents import hash_plain
+from registry.file_deliveries.punctuality import Arrival, FileHistory, Terms
 from registry.models import FileExcuse, FileFeed, FileRun, Integration, Release, sql
-from registry.services.file_deliveries.punctuality import Arrival, FileHistory, Terms
 
 MAX_LISTED = 7
 EXCUSES_LISTED_FOR = timedelta(days=62)

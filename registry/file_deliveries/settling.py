@@ -10,9 +10,9 @@ from registry.design.definitions import due_times
 from registry.design.definitions.due_times import NEVER
 from registry.design.diff import matching
 from registry.design.record import DesignRecord
+from registry.file_deliveries.histories import load_histories, load_terms
+from registry.file_deliveries.punctuality import FileHistory
 from registry.models import Environment, FileDelivery, FileFeed, FileRun, Integration, Revision, SyntheticCheck
-from registry.services.file_deliveries.histories import load_histories, load_terms
-from registry.services.file_deliveries.punctuality import FileHistory
 
 BATCH = 100
 MAX_BATCHES = 10

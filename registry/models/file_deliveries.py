@@ -4,9 +4,9 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import F, Func, Q, Value
 
-from ..authoring.integrations import Integration
-from ..catalog import Environment
-from ..checks import both_or_neither
+from .authoring.integrations import Integration
+from .catalog import Environment
+from .checks import both_or_neither
 
 
 class FileFeed(models.Model):

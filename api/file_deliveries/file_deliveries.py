@@ -13,7 +13,7 @@ from api.endpoints import Endpoint, get_integration
 from api.openapi_decorators import describe
 from api.permissions import IsService
 from api.shapes import Shape, Text
-from registry.services.file_deliveries import recording
+from registry.file_deliveries import recording
 from registry.support.errors import NotAllowed
 
 

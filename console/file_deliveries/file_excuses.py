@@ -18,10 +18,10 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.definitions.due_times import NEXT_RUNS, Timetable
+from registry.file_deliveries import excuses
+from registry.file_deliveries.histories import load_histories
+from registry.file_deliveries.punctuality import FileHistory, list_terms
 from registry.models import Environment, FileExcuse, Integration, Release
-from registry.services.file_deliveries import excuses
-from registry.services.file_deliveries.histories import load_histories
-from registry.services.file_deliveries.punctuality import FileHistory, list_terms
 
 
 class ExcuseForm(forms.Form):

@@ -11,6 +11,8 @@ from registry.design import secret_text
 from registry.design.definitions.files import read as read_pattern
 from registry.design.record.base import MAX_LINE_LENGTH
 from registry.design.record.contracts import Contract
+from registry.file_deliveries import settling
+from registry.file_deliveries.folders import Listing
 from registry.models import (
     Environment,
     FileDelivery,
@@ -23,10 +25,8 @@ from registry.models import (
     System,
 )
 from registry.models.monitoring.synthetic_checks import MAX_DELAY
-from registry.outgoing.probes.folders import Listing
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.file_deliveries import settling
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, NotAllowed
 
