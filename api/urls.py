@@ -25,7 +25,6 @@ from api.guide import pages
 from api.live import (
     instances,
     ofrep,
-    release_checks,
     release_plans,
     releases,
     renderings,
@@ -46,6 +45,7 @@ from api.monitoring import (
     observations,
     pacts,
     promises,
+    release_checks,
     rendered_files,
     scenario_results,
     synthetic_checks,

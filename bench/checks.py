@@ -60,7 +60,7 @@ def run(count: int, port: int) -> tuple[float, float]:
     from django.utils import timezone
 
     from registry.models import Environment, Integration, Person, SyntheticCheck
-    from registry.services.monitoring import synthetic_runs
+    from registry.monitoring import synthetic_runs
 
     call_command("migrate", verbosity=0)
     settings.CHECK_NETWORKS = [ip_network("127.0.0.0/8")]

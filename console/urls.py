@@ -63,7 +63,6 @@ from console.change_sets import provider_apis
 from console.change_sets import (
     starts as change_set_starts,
 )
-from console.charts import history_charts
 from console.dead_letters import (
     brokers,
     bulk_actions,
@@ -90,12 +89,13 @@ from console.lists import list_exports
 from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
 from console.monitoring import alertmanager, alerts, dismissed_tests, report_results, synthetic_checks
+from console.monitoring.charts import history_charts
 from console.monitoring.observations import actions as observation_actions
 from console.monitoring.observations import calls as observed_calls
 from console.monitoring.observations import telemetry
+from console.monitoring.problems import own_state
+from console.monitoring.problems import page as problems
 from console.notifications import delegations, notices, webhooks
-from console.problems import own_state
-from console.problems import page as problems
 from console.requests import View
 from console.review import (
     approval_rules,

@@ -20,6 +20,11 @@ from registry.dead_letters.redrives import sending
 from registry.document.sheet_editor import load_editor
 from registry.file_deliveries import settling
 from registry.inbox import announcing as inbox_announcing
+from registry.monitoring import alerts, call_results, pact_broker, sampling, scenario_results, synthetic_runs
+from registry.monitoring.alerting import alertmanager_reading, rule_reading
+from registry.monitoring.disruptions import announcing
+from registry.monitoring.observations import comparing, past, reading
+from registry.monitoring.promises import storing
 from registry.services import obstacles, outbox
 from registry.services.accounts import delegations
 from registry.services.authoring import attachments, lifecycle, rechecks, review_dates, surveys, uploads
@@ -28,18 +33,6 @@ from registry.services.change_sets import previews, runs
 from registry.services.importing import followed_sources
 from registry.services.importing import runs as import_runs
 from registry.services.live import instances, overrides, rollouts, schedules
-from registry.services.monitoring import (
-    alerts,
-    call_results,
-    pact_broker,
-    sampling,
-    scenario_results,
-    synthetic_runs,
-)
-from registry.services.monitoring.alerting import alertmanager_reading, rule_reading
-from registry.services.monitoring.disruptions import announcing
-from registry.services.monitoring.observations import comparing, past, reading
-from registry.services.monitoring.promises import storing
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
 from registry.services.review import reminders

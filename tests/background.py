@@ -8,9 +8,9 @@ from registry.dead_letters.connecting import connections, consumer_lag, depths
 from registry.dead_letters.redrives import sending
 from registry.document.sheet_editor import load_editor
 from registry.models import ImportRun
+from registry.monitoring import pact_broker
 from registry.services.background import heartbeats
 from registry.services.importing import runs
-from registry.services.monitoring import pact_broker
 from registry.services.notifications import deliveries
 from tests import states
 

@@ -19,9 +19,9 @@ from urllib.parse import parse_qs
 import httpx
 from django.utils import timezone
 
-from registry.formats.monitoring.telemetry import DISCOVERY
 from registry.models import Environment, Observation, Person, TelemetryServer
-from registry.services.monitoring.observations import comparing, reading, servers
+from registry.monitoring.observations import comparing, reading, servers
+from registry.telemetry.instrumentation import DISCOVERY
 from server.launching.ports import find_free_port
 from server.supervise import is_responding
 from tests import database

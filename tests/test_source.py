@@ -26,7 +26,7 @@ READS_FOREIGN_TEXT = (
     "registry/dead_letters/failure_headers/",
     "registry/delivery/feed.py",
     "registry/design/compatibility/graphql.py",
-    "registry/services/promql.py",
+    "registry/monitoring/promql.py",
 )
 NOT_SHOWN = {"laid out", "Bad"}
 """A member of a Literal type, and a heading in the docstring of a rule."""

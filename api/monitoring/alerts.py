@@ -14,8 +14,7 @@ from api.query_params import MAX_UNPAGED
 from api.shapes import Shape, Text, Total
 from registry.access import permissions
 from registry.models import Alert
-from registry.services import alerting_tokens
-from registry.services.monitoring import alerts
+from registry.monitoring import alerting_tokens, alerts
 from registry.support.shortening import shorten
 
 NEVER = datetime(1, 1, 1, tzinfo=UTC)

@@ -6,8 +6,8 @@ from django.http import HttpRequest, HttpResponse
 
 from api.problems import problem_response, read_only
 from registry.models import Environment, Integration
-from registry.services.gates import release_checks
-from registry.services.monitoring import badges
+from registry.monitoring import badges
+from registry.monitoring.gates import release_checks
 
 GOOD, BAD = "#1a7f37", "#cf222e"
 CHARACTER_WIDTH = 6.6

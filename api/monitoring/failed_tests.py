@@ -12,7 +12,7 @@ from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry.access import permissions
 from registry.models import Integration
-from registry.services.monitoring import failed_tests
+from registry.monitoring import failed_tests
 
 MAX_DISMISSED = 5_000
 

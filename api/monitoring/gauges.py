@@ -10,11 +10,11 @@ from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 from registry.file_deliveries.metric import iter_samples
-from registry.formats.monitoring.proof_rules import TEST_LABELS, TEST_METRIC
 from registry.models import FileFeed
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.alerting import TEST_DURATION
-from registry.services.monitoring.waiting_letters import WAITING
+from registry.monitoring.rendering.proof_rules import TEST_LABELS, TEST_METRIC
+from registry.monitoring.waiting_letters import WAITING
 
 
 class ContentCollector(Collector):

@@ -16,7 +16,7 @@ from api.monitoring.own_state import BackupCollector, ProcessCollector
 from api.monitoring.request_metrics import render_request_metrics
 from api.monitoring.traffic import TrafficCollector
 from api.problems import problem_response, read_only
-from registry.formats.monitoring.subject import OWN_ENVIRONMENT
+from registry.monitoring.rendering.subject import OWN_ENVIRONMENT
 from registry.services.operations import server_probes
 from registry.support import origin
 

@@ -14,10 +14,10 @@ from api.openapi_decorators import describe
 from api.problems import ApiError
 from api.shapes import Shape
 from registry.models import Environment
-from registry.services.monitoring.alerting.set_up import find_production
-from registry.services.monitoring.promises.evidence import load_evidence
-from registry.services.monitoring.promises.listing import list_visible
-from registry.services.monitoring.promises.promise import Promise
+from registry.monitoring.alerting.set_up import find_production
+from registry.monitoring.promises.evidence import load_evidence
+from registry.monitoring.promises.listing import list_visible
+from registry.monitoring.promises.promise import Promise
 
 ENVIRONMENT = OpenApiParameter("environment", str, description="The slug of the environment. Default: production.")
 

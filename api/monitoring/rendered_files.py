@@ -15,11 +15,10 @@ from api.pins import SDK_AGENT
 from api.problems import ApiError
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
-from registry.formats import monitoring
-from registry.formats.monitoring.alertmanager import render_alertmanager_routes
 from registry.models import Environment
-from registry.services import alerting_tokens
-from registry.services.monitoring import designs
+from registry.monitoring import alerting_tokens, designs
+from registry.monitoring import rendering as monitoring
+from registry.monitoring.rendering.alertmanager import render_alertmanager_routes
 from registry.support.errors import Invalid
 
 MEDIA_TYPES = (ANY_FILE, "application/yaml", "application/json")

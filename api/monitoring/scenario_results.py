@@ -17,10 +17,10 @@ from api.problems import ApiError
 from api.shapes import Shape, Text
 from registry.access import permissions
 from registry.models import Integration, Person, System, Version
+from registry.monitoring import junit_reports, scenario_results
+from registry.monitoring.branches import Branch
+from registry.monitoring.scenario_results import ReportedResult
 from registry.services.live import effective_results
-from registry.services.monitoring import junit_reports, scenario_results
-from registry.services.monitoring.branches import Branch
-from registry.services.monitoring.scenario_results import ReportedResult
 from registry.support.errors import NotAllowed
 
 MAX_RESULTS = 200

@@ -15,8 +15,8 @@ from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry.access import permissions
 from registry.models import Environment, Integration, SyntheticCheck, SyntheticCheckOutage
-from registry.services.monitoring import synthetic_checks
-from registry.services.monitoring.synthetic_checks import CheckTarget
+from registry.monitoring import synthetic_checks
+from registry.monitoring.synthetic_checks import CheckTarget
 
 
 class NewSyntheticCheck(Shape):

@@ -17,8 +17,8 @@ from django.utils import timezone
 from registry.models import Environment, Release, System
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
-from registry.services.monitoring import sampling
-from registry.services.monitoring.promises import storing
+from registry.monitoring import sampling
+from registry.monitoring.promises import storing
 now, calls, is_failing = timezone.now(), 1_000, bool(os.environ["IS_FAILING"])
 production = Environment.objects.get(slug="production")
 release = Release.objects.in_force().get(integration__slug="orders-to-payments", environment=production)

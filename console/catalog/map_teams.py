@@ -10,7 +10,7 @@ from console.catalog import map_views, neighborhoods
 from console.catalog.states import State
 from registry.models import IndexedParty, Membership, Person, System, Team
 from registry.models.map_rows import MapFilters
-from registry.services.monitoring.outages import Caller
+from registry.monitoring.outages import Caller
 from registry.support.shortening import shorten
 
 MAX_TEAMS = 48

@@ -13,10 +13,10 @@ from console.templatetags.cards import MARKS
 from registry.design.quantities.plurals import join_words
 from registry.exporting.maps import Agreement
 from registry.models import Integration
-from registry.services.monitoring import outages
-from registry.services.monitoring.promises.condition import Condition
-from registry.services.monitoring.promises.promise import Kind
-from registry.services.monitoring.promises.situation import FIELDS, Situation, select_situation
+from registry.monitoring import outages
+from registry.monitoring.promises.condition import Condition
+from registry.monitoring.promises.promise import Kind
+from registry.monitoring.promises.situation import FIELDS, Situation, select_situation
 from registry.telemetry.current import Proof, Reading
 
 LEVEL_MARKS = {"bad": "broken", "warn": "attention", "good": "met", "unknown": "unknown", "planned": "unset"}

@@ -10,7 +10,7 @@ from console.catalog import neighborhoods, progress
 from console.current_user import get_user
 from console.lists import list_pages
 from console.lists.listings import TEAMS, ListQuery
-from console.problems.board import Board
+from console.monitoring.problems.board import Board
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import (

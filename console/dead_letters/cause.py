@@ -7,9 +7,9 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 
-from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters.letters import MAX_COUNT, select_sources
+from console.monitoring.charts import small_charts
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import trends
@@ -20,8 +20,8 @@ from registry.dead_letters.redrives.route import load_route
 from registry.document.text import visible_text
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, count_capped
 from registry.models.dead_letters.letters import UNDECIDED, select_undecided
-from registry.services.monitoring import timeline
-from registry.services.monitoring.timeline import TimelineEntry
+from registry.monitoring import timeline
+from registry.monitoring.timeline import TimelineEntry
 from registry.support.errors import NotAllowed
 from registry.support.shortening import shorten
 

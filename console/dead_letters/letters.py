@@ -17,7 +17,7 @@ from registry.access import permissions
 from registry.dead_letters.redrives.route import Clause, Route
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, Person
-from registry.services.monitoring.queue_counts import WAITS_SINCE
+from registry.monitoring.queue_counts import WAITS_SINCE
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
 

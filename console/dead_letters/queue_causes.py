@@ -5,10 +5,10 @@ from dataclasses import dataclass
 
 from django.utils.safestring import SafeString
 
-from console.charts import small_charts
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import find_clauses
 from console.dead_letters.queue_matches import Match
+from console.monitoring.charts import small_charts
 from registry.dead_letters import trends
 from registry.dead_letters.redrives.route import Clause, load_route
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource

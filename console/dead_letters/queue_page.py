@@ -9,7 +9,6 @@ from django.shortcuts import get_object_or_404, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
-from console.charts import small_charts
 from console.current_user import get_user
 from console.dead_letters import (
     design_links,
@@ -27,6 +26,7 @@ from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, NumberListField, TextField
 from console.forms.numbers import parse_number
 from console.lists.listings import read_cursor
+from console.monitoring.charts import small_charts
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import destinations, trends
@@ -41,8 +41,8 @@ from registry.models import (
     count_capped,
 )
 from registry.models.dead_letters.letters import select_undecided
+from registry.monitoring import queue_states
 from registry.services.audit import letter_reasons
-from registry.services.monitoring import queue_states
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
 

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from registry.models import DeadLetterSource
-from registry.services.monitoring import queue_states
-from registry.services.monitoring.queue_states import QueueState
+from registry.monitoring import queue_states
+from registry.monitoring.queue_states import QueueState
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,8 +7,8 @@ from django.template.loader import render_to_string
 from django.urls import NoReverseMatch, reverse
 from django.utils.safestring import SafeString
 
-from console.charts.call_durations import Picture
 from console.document.notes import note_html
+from console.monitoring.charts.call_durations import Picture
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 

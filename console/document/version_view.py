@@ -8,11 +8,11 @@ from typing import Any
 from django.middleware.csrf import get_token
 from django.urls import reverse
 
-from console.charts import call_durations
 from console.current_user import get_user
 from console.document.links import build_field_url
 from console.document.screen_view import ScreenView
 from console.integration import discussion
+from console.monitoring.charts import call_durations
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.diff import Verdict
@@ -25,12 +25,12 @@ from registry.document.reading.live_values import LiveDifferences, load_differen
 from registry.exporting.pact import build_pacts
 from registry.models import Environment, Integration, Revision, Version, Visit
 from registry.models.contacts import Contact, list_contacts
+from registry.monitoring.alerting.set_up import find_production
+from registry.monitoring.promises.evidence import load_evidence
+from registry.monitoring.promises.listing import fold, list_visible
+from registry.monitoring.promises.promise import Promise
 from registry.services.authoring import revisions
 from registry.services.live import effective_results
-from registry.services.monitoring.alerting.set_up import find_production
-from registry.services.monitoring.promises.evidence import load_evidence
-from registry.services.monitoring.promises.listing import fold, list_visible
-from registry.services.monitoring.promises.promise import Promise
 from registry.services.review.obstacles import list_obstacles
 from registry.services.traffic import Traffic, load_traffic
 from registry.telemetry.estimates import Estimate

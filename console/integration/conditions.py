@@ -3,10 +3,10 @@
 from dataclasses import dataclass, field
 
 from registry.models import Environment
-from registry.services.monitoring.promises.condition import Condition
-from registry.services.monitoring.promises.listing import fold
-from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
-from registry.services.monitoring.promises.situation import Situation
+from registry.monitoring.promises.condition import Condition
+from registry.monitoring.promises.listing import fold
+from registry.monitoring.promises.promise import Kind, Promise, State, Step
+from registry.monitoring.promises.situation import Situation
 from registry.support.shortening import shorten
 
 MAX_PROBLEMS = 10

@@ -13,7 +13,7 @@ from registry.access import permissions
 from registry.file_deliveries.histories import MAX_LISTED
 from registry.file_deliveries.punctuality import FileHistory, Outcome, describe_margin
 from registry.models import FileRun
-from registry.services.monitoring.promises.evidence import Evidence
+from registry.monitoring.promises.evidence import Evidence
 
 TONES: dict[str, str] = {Outcome.IN_TIME: "good", Outcome.LATE: "bad", Outcome.MISSING: "bad"}
 HALF_WIDTH = 50

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 from django.utils import timezone
 
-from console.charts.history_charts import CHARTS, list_expected
+from console.monitoring.charts.history_charts import CHARTS, list_expected
 from registry.design.alerts.listing import compute_allowed_share, format_decimal
 from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_other_queues
@@ -15,8 +15,8 @@ from registry.design.record.durations import format_ms
 from registry.design.record.sla import ServiceLevels
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health
-from registry.services.monitoring.promises.evidence import Evidence
-from registry.services.monitoring.queue_states import Count, QueueState
+from registry.monitoring.promises.evidence import Evidence
+from registry.monitoring.queue_states import Count, QueueState
 from registry.support.ages import format_age
 from registry.telemetry.current import FEW_CALLS, SDK, Doubt, Reading
 

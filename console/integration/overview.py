@@ -8,7 +8,6 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.utils.safestring import SafeString
 
-from console.charts import call_durations, history_charts
 from console.current_user import get_user
 from console.document import page as document
 from console.document.signed_words import list_signed_words
@@ -17,6 +16,7 @@ from console.integration.deliveries import describe_deliveries
 from console.integration.environment_menu import build_menu
 from console.integration.retirement import load_retirement
 from console.monitoring import monitoring
+from console.monitoring.charts import call_durations, history_charts
 from console.requests import PageRequest
 from registry.delivery.overrides import apply_patch, narrow_to_environment
 from registry.design.record import DesignRecord
@@ -27,12 +27,12 @@ from registry.models.contacts import Contact, list_contacts, list_further_contac
 from registry.models.monitoring.health import Health
 from registry.models.monitoring.history import PERIODS
 from registry.models.monitoring.observations import SYMPTOMS
-from registry.services.monitoring.promises.evidence import Evidence, load_evidence
-from registry.services.monitoring.promises.listing import list_conditions, list_visible
-from registry.services.monitoring.promises.promise import Promise
-from registry.services.monitoring.promises.situation import Situation, load_row
-from registry.services.monitoring.promises.topics import list_shared_queues
-from registry.services.monitoring.queue_states import QueueState
+from registry.monitoring.promises.evidence import Evidence, load_evidence
+from registry.monitoring.promises.listing import list_conditions, list_visible
+from registry.monitoring.promises.promise import Promise
+from registry.monitoring.promises.situation import Situation, load_row
+from registry.monitoring.promises.topics import list_shared_queues
+from registry.monitoring.queue_states import QueueState
 from registry.services.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading

@@ -13,8 +13,8 @@ from registry.models.authoring.stages import Stage
 from registry.models.monitoring import served_contracts
 from registry.models.monitoring.conditions import Level
 from registry.models.sql import ExistsForRow
-from registry.services.monitoring.promises.promise import Kind
-from registry.services.monitoring.promises.situation import Situation, select_situation
+from registry.monitoring.promises.promise import Kind
+from registry.monitoring.promises.situation import Situation, select_situation
 
 FIELDS = ("state", "in_force_id", "current_state", "health", "facts", "is_live", "stage")
 """What `decide` reads of a row."""

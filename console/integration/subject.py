@@ -10,7 +10,7 @@ from django.urls import reverse
 from console.forms.numbers import parse_number
 from console.integration import status
 from console.lists.flow_lines import render_flows
-from console.problems import outage_cards
+from console.monitoring.problems import outage_cards
 from registry.access import permissions
 from registry.models import (
     DeadLetterSource,
@@ -26,10 +26,10 @@ from registry.models import (
 from registry.models.accounts.people import select_display_name
 from registry.models.authoring import integration_columns
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, select_health
-from registry.services.monitoring import outages
-from registry.services.monitoring.promises.evidence import Evidence
-from registry.services.monitoring.promises.promise import Kind
-from registry.services.monitoring.promises.situation import Situation, load_row
+from registry.monitoring import outages
+from registry.monitoring.promises.evidence import Evidence
+from registry.monitoring.promises.promise import Kind
+from registry.monitoring.promises.situation import Situation, load_row
 from registry.telemetry.current import Reading
 
 TABS = {

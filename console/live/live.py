@@ -24,6 +24,7 @@ from registry.design.record import SECTIONS
 from registry.document.pictures import policy_picture
 from registry.models import Alert, Environment, Integration, Override, Person, Release
 from registry.models.monitoring import days, minutes
+from registry.monitoring import effects
 from registry.services.live import board, own_urls, safeguard
 from registry.services.live.board import EnvironmentStatus
 from registry.services.live.plans.loading import load_state, make_plans
@@ -38,7 +39,6 @@ from registry.services.live.plans.state import (
     State,
     Step,
 )
-from registry.services.monitoring import effects
 from registry.support.shortening import shorten, widen
 from registry.telemetry.reported import add_minutes
 

@@ -31,6 +31,7 @@ from registry.design.record.policy import Policy
 from registry.document.pictures import policy_picture
 from registry.models import Environment, Integration, Override, Release
 from registry.models.monitoring import minutes as reported_minutes
+from registry.monitoring import effects, reported_timeouts
 from registry.services.live import board, overrides, releases
 from registry.services.live.plans.loading import load_plan, load_state, make_plans
 from registry.services.live.plans.notes import describe_override_end
@@ -40,7 +41,6 @@ from registry.services.live.plans.state import (
     Action,
     Step,
 )
-from registry.services.monitoring import effects, reported_timeouts
 from registry.support.errors import DomainError, Invalid
 
 MAX_WAIT_S = 3_600

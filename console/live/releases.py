@@ -28,8 +28,8 @@ from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.history import load_around
+from registry.monitoring.gates import release_checks
 from registry.services.change_sets.remnants import describe_fellow_records
-from registry.services.gates import release_checks
 from registry.services.live import releases, rollouts, schedules
 from registry.services.live.plans.loading import load_state, make_plans
 from registry.services.live.plans.notes import describe_missing_url, list_notes

@@ -15,8 +15,8 @@ from console.monitoring.access_form import AccessForm, get_secret, lock_server
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Alertmanager, Environment
-from registry.services.monitoring.alerting import connections
-from registry.services.monitoring.server_access import Access
+from registry.monitoring.alerting import connections
+from registry.monitoring.server_access import Access
 from registry.support.errors import Invalid
 
 

@@ -8,22 +8,22 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_POST, require_safe
 
-from console.charts.history_charts import choose_environment
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.integration import subject
 from console.integration.environment_menu import build_menu
+from console.monitoring.charts.history_charts import choose_environment
 from console.monitoring.signed_alert_rows import SignedAlertRow
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.formats.monitoring import RENDERINGS
-from registry.formats.monitoring.observed_rules import describe_sources
 from registry.models import Alert, AlertTest, Environment, IndexedParty, Integration
-from registry.services.monitoring import alerts, designs
-from registry.services.monitoring.alerting import alert_tests
-from registry.services.monitoring.alerting.evidence import load_evidence
-from registry.services.monitoring.alerting.states import check_alerts, count_unsigned_alerts
-from registry.services.monitoring.alerting.verdicts import LOADED
+from registry.monitoring import alerts, designs
+from registry.monitoring.alerting import alert_tests
+from registry.monitoring.alerting.evidence import load_evidence
+from registry.monitoring.alerting.states import check_alerts, count_unsigned_alerts
+from registry.monitoring.alerting.verdicts import LOADED
+from registry.monitoring.rendering import RENDERINGS
+from registry.monitoring.rendering.observed_rules import describe_sources
 from registry.support.shortening import shorten
 
 MAX_ALERTS = 20

@@ -15,7 +15,7 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import FailedTest
-from registry.services.monitoring import failed_tests
+from registry.monitoring import failed_tests
 from registry.services.validation import MAX_REMARK_LENGTH
 
 

@@ -10,14 +10,14 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.alerts.listing import compute_allowed_share
 from registry.design.record.monitoring import Metric
-from registry.formats.monitoring import Subject
 from registry.models import Environment, Integration
 from registry.models.monitoring import history
+from registry.monitoring import badges, designs, prometheus, synthetic_checks, timeline
+from registry.monitoring.promises.promise import State
+from registry.monitoring.promises.testing import judge_check
+from registry.monitoring.promql import ServerError
+from registry.monitoring.rendering import Subject
 from registry.services.live import pact_status
-from registry.services.monitoring import badges, designs, prometheus, synthetic_checks, timeline
-from registry.services.monitoring.promises.promise import State
-from registry.services.monitoring.promises.testing import judge_check
-from registry.services.promql import ServerError
 
 COLUMNS = {
     "count": ("Calls in the last hour", ""),

@@ -8,16 +8,16 @@ from django.shortcuts import render
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
-from console.charts.history_charts import choose_environment
 from console.current_user import get_user
 from console.integration import subject
+from console.monitoring.charts.history_charts import choose_environment
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, to_version
+from registry.monitoring import failed_tests
+from registry.monitoring.promises.promise import State
+from registry.monitoring.promises.testing import judge_result
 from registry.services.live import effective_results, pact_status, releases
-from registry.services.monitoring import failed_tests
-from registry.services.monitoring.promises.promise import State
-from registry.services.monitoring.promises.testing import judge_result
 
 
 @require_safe

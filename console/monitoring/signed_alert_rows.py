@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 
 from registry.design.alerts.routes import format_receivers
-from registry.services.monitoring.alerting.states import AlertState
-from registry.services.monitoring.alerting.verdicts import LOADED, State
+from registry.monitoring.alerting.states import AlertState
+from registry.monitoring.alerting.verdicts import LOADED, State
 
 
 @dataclass(frozen=True, slots=True)

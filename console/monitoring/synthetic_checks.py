@@ -16,8 +16,8 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Integration, SyntheticCheck
+from registry.monitoring import synthetic_checks
 from registry.services import locks
-from registry.services.monitoring import synthetic_checks
 
 TOKEN = "a token, or a client certificate with its key"  # noqa: S105
 HELP = {

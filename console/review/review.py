@@ -13,11 +13,11 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console.charts import call_durations
 from console.current_user import get_user
 from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
+from console.monitoring.charts import call_durations
 from console.requests import PageRequest, View
 from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round

@@ -10,10 +10,10 @@ from registry.models import DeadLetter, DeadLetterSource, Membership, Person
 from registry.models.dead_letters.letters import select_open_since
 from registry.models.monitoring.owners import OWNERS
 from registry.models.sql import build_condition
-from registry.services.monitoring import queue_states
-from registry.services.monitoring.queue_counts import MAY_NEED_ATTENTION
-from registry.services.monitoring.queue_states import QueueState
-from registry.services.server_readings import QUEUE_READING_LASTS
+from registry.monitoring import queue_states
+from registry.monitoring.queue_counts import MAY_NEED_ATTENTION
+from registry.monitoring.queue_states import QueueState
+from registry.monitoring.server_readings import QUEUE_READING_LASTS
 from registry.support.shortening import shorten
 
 MAX_SOURCES = 200

@@ -4,8 +4,8 @@ from datetime import timedelta
 
 from registry.demo.clock import set_clock_back
 from registry.models import Integration, System, to_version
-from registry.services.monitoring import scenario_results
-from registry.services.monitoring.scenario_results import ReportedResult
+from registry.monitoring import scenario_results
+from registry.monitoring.scenario_results import ReportedResult
 
 RUNS = (
     ("orders-to-payments", "order-service", timedelta(hours=5), ""),

@@ -18,8 +18,8 @@ from registry.demo.results import load_test_results
 from registry.demo.services import LATENCY_SIGMA, Deployment, Incident, Traffic
 from registry.models import Person, Release
 from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP, round_down
-from registry.services.monitoring import alerts, backfill, sampling
-from registry.services.monitoring.backfill import Sample
+from registry.monitoring import alerts, backfill, sampling
+from registry.monitoring.backfill import Sample
 
 RETRIES_PER_FAILURE = 3
 MAX_DRAWS = 200

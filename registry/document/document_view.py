@@ -26,7 +26,7 @@ from registry.document.pickers import Names
 from registry.exporting import note_html
 from registry.models import Environment
 from registry.models.contacts import Contact
-from registry.services.monitoring.promises.promise import Promise
+from registry.monitoring.promises.promise import Promise
 from registry.services.real_calls import withhold_praise
 from registry.telemetry.estimates import Estimate
 

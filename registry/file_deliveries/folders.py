@@ -6,7 +6,7 @@ from fnmatch import fnmatchcase
 
 from registry.design.definitions import due_times, files
 from registry.design.record.documents import hash_plain
-from registry.formats.monitoring.synthetic_requests import SyntheticRequest
+from registry.design.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import RequestError
 
 MAX_FILES = 10_000

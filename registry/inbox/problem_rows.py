@@ -6,9 +6,9 @@ from typing import Any
 from registry.access import permissions
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, Task, TaskKind
 from registry.models import Override, Person
-from registry.services.monitoring.outage_words import name_outage
-from registry.services.monitoring.outages import Outage
-from registry.services.monitoring.queue_states import QueueState
+from registry.monitoring.outage_words import name_outage
+from registry.monitoring.outages import Outage
+from registry.monitoring.queue_states import QueueState
 from registry.support.page_paths import build_path
 
 

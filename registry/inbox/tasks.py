@@ -17,7 +17,7 @@ from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, T
 from registry.inbox.pending_rows import MAX_ROWS, list_name_fields, load_only, load_waiting
 from registry.models import Comment, DeadLetterSource, Integration, Override, Person, RedriveJob, Review, Revision
 from registry.models import inbox as queries
-from registry.services.monitoring import outages
+from registry.monitoring import outages
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten, shorten_lazily
 from registry.support.value_text import as_text

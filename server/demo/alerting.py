@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, unquote
 
-from registry.formats.monitoring.alertmanager import BUILT_IN_REGISTRY
+from registry.monitoring.rendering.alertmanager import BUILT_IN_REGISTRY
 from server.launching.embedded import build_server_environment
 from server.launching.processes import Process, spawn, start_until_ready
 from server.supervise import is_responding

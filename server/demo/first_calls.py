@@ -7,7 +7,7 @@ import django
 
 from registry.demo import services
 lazy from registry.models import Environment, Integration
-lazy from registry.services.monitoring.promises.evidence import load_evidence
+lazy from registry.monitoring.promises.evidence import load_evidence
 
 MAX_WAIT_S = 30
 """A service never reports if a user has revoked its token or removed its contract."""

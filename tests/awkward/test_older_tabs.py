@@ -27,12 +27,12 @@ from registry.models import (
     TelemetryServer,
     Token,
 )
+from registry.monitoring import synthetic_checks
 from registry.services.accounts import tokens
 from registry.services.authoring import lifecycle, lists
 from registry.services.catalog import custom_fields
 from registry.services.importing import followed_sources
 from registry.services.importing.description_updates import Selection
-from registry.services.monitoring import synthetic_checks
 from registry.services.notifications import webhooks
 from registry.services.review import approvals
 from server.places import PROJECT

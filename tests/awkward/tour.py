@@ -5,12 +5,12 @@ from urllib.parse import quote
 
 from registry.exporting import EXPORTERS
 from registry.formats.dialects import DIALECTS
-from registry.formats.monitoring import RENDERINGS
 from registry.models import System
+from registry.monitoring.observations import comparing
+from registry.monitoring.rendering import RENDERINGS
 from registry.services import obstacles, outbox
 from registry.services.accounts import tokens
 from registry.services.authoring import rechecks, surveys
-from registry.services.monitoring.observations import comparing
 from registry.services.review import reminders
 from tests.access import company
 from tests.awkward.visitor import UNCHANGING_PATHS

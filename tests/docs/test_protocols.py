@@ -6,7 +6,7 @@ import pytest
 
 from registry.design.record import documents
 from registry.design.record.protocols import PROTOCOLS
-from registry.formats.monitoring.synthetic_requests import CannotCheck, build_synthetic_request
+from registry.design.synthetic_requests import CannotCheck, build_synthetic_request
 from server.places import PROJECT
 
 OPERATIONS = {

@@ -19,7 +19,7 @@ READ_BY_PROGRAMS = (
     # Exported files
     "registry/formats/dialects/",
     "registry/formats/evidence/",
-    "registry/formats/monitoring/",
+    "registry/monitoring/rendering/",
     "registry/services/review/evidence.py",
     # The output of `verify`, and the settings server's log
     "registry/management/commands/verify.py",

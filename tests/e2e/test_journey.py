@@ -22,8 +22,8 @@ from registry.models import (
     SyntheticCheck,
     SyntheticCheckOutage,
 )
+from registry.monitoring import synthetic_checks
 from registry.services.accounts import delegations
-from registry.services.monitoring import synthetic_checks
 from registry.services.notifications import webhooks
 from registry.services.review import approvals, reviews, threads
 from tests.e2e.journey_steps import SIGNERS, fetch, issue_token

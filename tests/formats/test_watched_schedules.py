@@ -8,8 +8,8 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.design.definitions.due_times import Timing
+from registry.design.synthetic_requests import SyntheticRequest
 from registry.file_deliveries import excuses, folders, settling
-from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.models import FileFeed, FileRun, Integration, SyntheticCheck
 from registry.outgoing.outgoing_http import RequestError
 from registry.services.operations import upgrade_schedules

@@ -11,8 +11,8 @@ from registry.models import Broker, DeadLetterSource, Notice, OutboxMessage, Rev
 from registry.services.authoring import house_rules, verdicts
 from registry.services.operations import upgrade_notices
 from tests import database, sample_data
-from tests.alerting import versions
 from tests.console.browsing import sign_in, text
+from tests.monitoring.alerting import versions
 
 MIGRATION = import_module("registry.migrations.0171_without_switches")
 FEW_RETRIES = {"each": "contracts", "require": {"policy.retry.max_retries": {"max": 3}}}

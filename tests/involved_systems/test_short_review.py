@@ -9,11 +9,11 @@ from registry.access import permissions
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import Trait, list_fields_with
 from registry.models import Environment, Integration, Notice, Organisation, Person, Review, Revision, to_version
+from registry.monitoring import scenario_results
+from registry.monitoring.gates import release_checks
 from registry.services import requirements
 from registry.services.authoring import labels
-from registry.services.gates import release_checks
 from registry.services.live import releases
-from registry.services.monitoring import scenario_results
 from registry.services.review import approvals, reviews
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers

@@ -10,8 +10,8 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Event, FileDelivery, Integration
-from registry.services.monitoring import synthetic_checks, synthetic_runs
-from registry.services.monitoring.promises import storing
+from registry.monitoring import synthetic_checks, synthetic_runs
+from registry.monitoring.promises import storing
 from server.launching.ports import find_free_port
 from tests.change_sets.steps import deliver_mails
 from tests.console.browsing import sign_in, text

@@ -11,16 +11,16 @@ from registry.dead_letters.connecting import depths, topic_settings
 from registry.delivery.reports import MessageCounts
 from registry.models import Integration, Observation, ObservedTopic, StoredCondition
 from registry.models.monitoring.conditions import Level
+from registry.monitoring import sampling
+from registry.monitoring.observations import comparing
+from registry.monitoring.promises import listing, storing
+from registry.monitoring.promises.evidence import load_evidence
 from registry.services.accounts import tokens
 from registry.services.live.instances import Counters
-from registry.services.monitoring import sampling
-from registry.services.monitoring.observations import comparing
-from registry.services.monitoring.promises import listing, storing
-from registry.services.monitoring.promises.evidence import load_evidence
 from tests import letters
-from tests.alerting import versions
-from tests.alerting.versions import SLUG, Design
 from tests.console.browsing import sign_in, text
+from tests.monitoring.alerting import versions
+from tests.monitoring.alerting.versions import SLUG, Design
 from tests.overviews.places import read_agreed
 from tests.registry.dead_letters.brokers.servers import run_valkey
 from tests.reporting import send_report

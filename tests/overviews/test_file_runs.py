@@ -13,9 +13,9 @@ from registry.document.next_runs import build_preview
 from registry.file_deliveries import excuses, recording, settling
 from registry.file_deliveries.folders import Listing
 from registry.models import Event, FileExcuse, FileRun, Integration, Person, Release, SyntheticCheck, System
+from registry.monitoring import synthetic_checks
+from registry.monitoring.promises import storing
 from registry.services.live import releases
-from registry.services.monitoring import synthetic_checks
-from registry.services.monitoring.promises import storing
 from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import sign_in, text
 from tests.overviews.clearing import Clearing, list_notified

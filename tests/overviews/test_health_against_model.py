@@ -21,11 +21,11 @@ from registry.models import (
     System,
     to_version,
 )
+from registry.monitoring import call_results, sampling, scenario_results
+from registry.monitoring.promises import storing
 from registry.services.accounts import tokens
 from registry.services.catalog import entries
 from registry.services.live import checked_versions
-from registry.services.monitoring import call_results, sampling, scenario_results
-from registry.services.monitoring.promises import storing
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in

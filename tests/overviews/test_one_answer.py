@@ -20,16 +20,16 @@ from registry.models import (
     Team,
     to_version,
 )
+from registry.monitoring import sampling, scenario_results
+from registry.monitoring.gates import release_checks
+from registry.monitoring.gates.checks import is_possible
+from registry.monitoring.promises import evidence, listing, storing
+from registry.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.services.accounts import tokens
-from registry.services.gates import release_checks
-from registry.services.gates.checks import is_possible
 from registry.services.live import overrides
-from registry.services.monitoring import sampling, scenario_results
-from registry.services.monitoring.promises import evidence, listing, storing
-from registry.services.monitoring.promises.promise import Kind, Promise, State, Step
 from tests import letters
 from tests.console.browsing import sign_in, text
-from tests.console.problems.firing import create_alert
+from tests.console.monitoring.problems.firing import create_alert
 from tests.overviews.company import Company
 from tests.overviews.places import read_agreed
 from tests.overviews.transfers import build_contract, build_document, go_live

@@ -7,7 +7,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from console.problems import coverage
+from console.monitoring.problems import coverage
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.design.rules import house

@@ -11,8 +11,8 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import depths
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, HealthPoint, Integration, System
+from registry.monitoring import sampling
 from registry.services.accounts import tokens
-from registry.services.monitoring import sampling
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.on_call import ops_on_call as ops_on_call

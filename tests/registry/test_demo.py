@@ -44,10 +44,10 @@ from registry.models import (
     Token,
 )
 from registry.models.monitoring import history, minutes
+from registry.monitoring import sampling
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.live import board, instances
-from registry.services.monitoring import sampling
 from tests.letters import count_imbalance
 
 pytestmark = pytest.mark.long("servers")

@@ -8,11 +8,11 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Alert, DeadLetterGroup, Environment, Integration, SyntheticCheck
+from registry.monitoring import call_results
 from registry.services.live import checked_versions, releases
 from registry.services.live.instances import Breaker, Counters
-from registry.services.monitoring import call_results
 from tests import letters
-from tests.registry.services.monitoring.pipeline import API, Pipeline, fix_typo, hold_production
+from tests.registry.monitoring.pipeline import API, Pipeline, fix_typo, hold_production
 from tests.reporting import send_report
 
 MINUTE = timedelta(minutes=1)

@@ -8,7 +8,7 @@ from sdk_contract.provider import Provider
 
 from registry.models import TrafficTotal
 from registry.models.monitoring import history
-from registry.services.monitoring import sampling
+from registry.monitoring import sampling
 from tests.sdk.conftest import Change
 
 pytestmark = pytest.mark.long("sdks")

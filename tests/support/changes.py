@@ -24,7 +24,7 @@ PATHS_BY_GROUP = {
     ),
     "monitoring": (
         f"{ANY_LAYER}/{{charts,file_deliveries,gates,integration,monitoring,overview,problems,telemetry}}/**",
-        "registry/formats/monitoring/**",
+        "registry/monitoring/rendering/**",
         "registry/delivery/**",
     ),
     "releases": (f"{ANY_LAYER}/{{delivery,gates,live}}/**", "registry/formats/dialects/**"),
@@ -53,8 +53,8 @@ PATHS_BY_GROUP = {
     "released": ("{sdk,registry/migrations,registry/support/released}/**",),
     "formats": ("registry/formats/{dialects,exporters}/**", "tests/tools/{gateway,go}/**"),
     "telemetry": (
-        "{registry/telemetry,registry/formats/monitoring,registry/design/alerts,tests/tools/callers}/**",
-        "registry/services/monitoring/{alerting,observations}/**",
+        "{registry/telemetry,registry/monitoring/rendering,registry/design/alerts,tests/tools/callers}/**",
+        "registry/monitoring/{alerting,observations}/**",
     ),
     "servers": ("{server,deploy,registry/demo,registry/services/accounts,tests/tools/keycloak}/**", "manage.py"),
     "image": (

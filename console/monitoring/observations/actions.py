@@ -21,8 +21,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Integration, NameRule, Observation, Person, System, paginate
-from registry.services.monitoring.observations import adopting, drafts, name_rules
-from registry.services.monitoring.observations.entries import accept as accept_entry
+from registry.monitoring.observations import adopting, drafts, name_rules
+from registry.monitoring.observations.entries import accept as accept_entry
 from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_AT_ONCE = 50

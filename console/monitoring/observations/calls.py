@@ -14,10 +14,10 @@ from console.lists.listings import clean_param
 from console.monitoring.observations.actions import NEXT_COMPARISON
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.formats.monitoring.telemetry import LABELS, Measure, Source
 from registry.models import Environment, Measurement, Observation, TelemetryServer
-from registry.services.monitoring.observations import name_rules
-from registry.services.monitoring.sources import list_sources
+from registry.monitoring.observations import name_rules
+from registry.monitoring.sources import list_sources
+from registry.telemetry.instrumentation import LABELS, Measure, Source
 from registry.telemetry.summary import Summary
 from registry.telemetry.wording import format_p99, format_period
 

@@ -16,8 +16,8 @@ from console.monitoring.access_form import CODE, AccessForm, build_text_area, ge
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, TelemetryServer
-from registry.services import promql
-from registry.services.monitoring.observations import servers
+from registry.monitoring import promql
+from registry.monitoring.observations import servers
 from registry.support.errors import Invalid
 
 SETTINGS = [setting.name for setting in fields(servers.Connection)]

@@ -17,8 +17,8 @@ from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.base import spell_duration
 from registry.models import DeadLetterSource
 from registry.models.monitoring.messages import load_running_consumers
-from registry.services.monitoring import queue_states
-from registry.services.monitoring.promises import progress
+from registry.monitoring import queue_states
+from registry.monitoring.promises import progress
 
 Mark = Literal["broken", "attention", "unknown", "met"]
 MARKS: tuple[Mark, ...] = ("broken", "attention", "unknown", "met")

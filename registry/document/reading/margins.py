@@ -14,7 +14,7 @@ from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
 from registry.document.reading.canvas import Canvas
 from registry.document.reading.drawing import Drawing
-from registry.services.monitoring.promises.promise import Promise, State
+from registry.monitoring.promises.promise import Promise, State
 
 _COUNTED_AS = {
     Severity.ERROR: ("error", "Must fix"),

@@ -11,9 +11,9 @@ from registry.access import permissions
 from registry.demo.switchboard import LABEL_FILTER
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Person, TelemetryServer
-from registry.services.monitoring.alerting import connections
-from registry.services.monitoring.observations import servers
-from registry.services.monitoring.server_access import Access
+from registry.monitoring.alerting import connections
+from registry.monitoring.observations import servers
+from registry.monitoring.server_access import Access
 
 
 class Command(RegistryCommand):

@@ -22,10 +22,10 @@ from registry.demo.live import load_live_state, report_instances
 from registry.demo.traffic import load_past_traffic
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, OutboxMessage, Person, System, Team
+from registry.monitoring.promises import storing
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.services.catalog import entries
-from registry.services.monitoring.promises import storing
 from registry.services.review import reviews, submitting
 from registry.services.set_up import organisation
 

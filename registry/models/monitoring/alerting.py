@@ -38,9 +38,9 @@ class LoadedRules(models.Model):
     reading = models.ForeignKey(RuleReading, on_delete=models.CASCADE, related_name="+")
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
     content = models.JSONField()
-    """A list of `registry.services.monitoring.alerting.evidence.RuleSet`."""
+    """A list of `registry.monitoring.alerting.evidence.RuleSet`."""
     inputs = models.JSONField(default=list, db_default=[])
-    """A list of `registry.services.monitoring.alerting.evidence.Input`."""
+    """A list of `registry.monitoring.alerting.evidence.Input`."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("integration", "reading"), name="loaded_rules_once"),)
@@ -58,15 +58,15 @@ class Alertmanager(ConnectedServer):
     silences = models.JSONField(default=list)
     """The matchers and the end of each active silence."""
     inhibitions = models.JSONField(default=list, db_default=[])
-    """A list of `registry.formats.monitoring.inhibitions.Inhibition`."""
+    """A list of `registry.monitoring.rendering.inhibitions.Inhibition`."""
     has_counters = models.BooleanField(default=True, db_default=True)
     """Whether the last reading included /metrics."""
     cluster_doubt = models.CharField(max_length=200, blank=True, default="", db_default="")
     """Why the last reading may not hold for all Alertmanagers of a cluster."""
     notification_counts = models.JSONField(default=list, db_default=[])
-    """A list of `registry.services.monitoring.alerting.notifications.Count`."""
+    """A list of `registry.monitoring.alerting.notifications.Count`."""
     member_counts = models.JSONField(default=list, db_default=[])
-    """See `registry.services.monitoring.alerting.notifications.MemberCounts`."""
+    """See `registry.monitoring.alerting.notifications.MemberCounts`."""
     hidden_webhooks = models.JSONField(default=list, db_default=[])
     own_receivers = models.JSONField(default=list, db_default=[])
     """The name, severities and environments of each receiver that can get alerts although no record names it."""
@@ -79,7 +79,7 @@ class LoadedRoutes(models.Model):
     alertmanager = models.ForeignKey(Alertmanager, on_delete=models.CASCADE, related_name="+")
     integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
     content = models.JSONField()
-    """A list of `registry.formats.monitoring.routing_tree.LoadedRoute`."""
+    """A list of `registry.monitoring.rendering.routing_tree.LoadedRoute`."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("integration", "alertmanager"), name="loaded_routes_once"),)

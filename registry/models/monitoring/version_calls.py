@@ -1,4 +1,4 @@
-"""How the calls of each version went. `registry.services.monitoring.call_results` judges and remembers them."""
+"""How the calls of each version went. `registry.monitoring.call_results` judges and remembers them."""
 
 from django.db import models
 

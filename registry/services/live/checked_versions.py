@@ -5,7 +5,7 @@ from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from registry.design.record import DesignRecord, documents
-from registry.formats.monitoring.synthetic_requests import get_trigger, list_environments
+from registry.design.synthetic_requests import get_trigger, list_environments
 from registry.models import Environment, Integration, Release, Revision, SyntheticCheck, SyntheticCheckOutage
 
 

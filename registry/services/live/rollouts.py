@@ -11,7 +11,6 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.delivery.rollouts import compute_share
-from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
     Alert,
     Environment,
@@ -32,6 +31,7 @@ from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_rem
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, DomainError
 from registry.telemetry.canaries import find_objection
+from registry.telemetry.instrumentation import LABELS
 
 RANGES = {"percent": (1, 50), "minutes": (2, 1_440), "tolerance_percent": (0, 50)}
 OBSERVED_WITHIN = timedelta(minutes=3)

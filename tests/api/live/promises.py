@@ -3,8 +3,8 @@
 from django.utils import timezone
 
 from registry.models import Integration
-from registry.services.monitoring.promises.evidence import load_evidence
-from registry.services.monitoring.promises.listing import check_promises
+from registry.monitoring.promises.evidence import load_evidence
+from registry.monitoring.promises.listing import check_promises
 
 
 def find_promise(release, kind):

@@ -20,20 +20,20 @@ from registry.models import (
     ProcessTotal,
     Release,
 )
+from registry.monitoring.disruptions import announcing
+from registry.monitoring.promises import storing
+from registry.monitoring.promises.evidence import load_evidence
+from registry.monitoring.promises.listing import check_promises
 from registry.services.authoring import integrations
 from registry.services.live import board, instances
-from registry.services.monitoring.disruptions import announcing
-from registry.services.monitoring.promises import storing
-from registry.services.monitoring.promises.evidence import load_evidence
-from registry.services.monitoring.promises.listing import check_promises
-from tests.alerting.versions import SLUG, approve
 from tests.api.conftest import make_token_client
 from tests.api.live.promises import find_promise
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import parse
 from tests.console.marks import read_rows
-from tests.console.problems.firing import create_alert
+from tests.console.monitoring.problems.firing import create_alert
 from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
+from tests.monitoring.alerting.versions import SLUG, approve
 
 OUTCOMES = ("processed", "duplicates", "retried", "dead")
 STARTED_AT = timezone.now()
@@ -206,7 +206,7 @@ def test_a_consumer_that_recovers_is_in_doubt_for_two_minutes(send, release):
 @pytest.mark.parametrize("groups", [["billing", "mailer"]])
 @pytest.mark.parametrize("causes", [("database", "database"), ("database", "handler")])
 def test_stuck_groups_are_named_as_broken_now_also_behind_other_failures(send, ann, groups, causes, monkeypatch):
-    monkeypatch.setattr("console.problems.page.MAX_ROWS", 1)
+    monkeypatch.setattr("console.monitoring.problems.page.MAX_ROWS", 1)
     stuck = {"topic": TOPIC, "postponed": 9, "stuck_seconds": 70}
     send(*(stuck | {"group": group, "stuck_on": cause} for group, cause in zip(groups, causes, strict=True)))
     storing.refresh()

@@ -11,19 +11,19 @@ from django.utils import timezone
 from integration_registry.__main__ import main
 from model_bakery import baker
 
-from registry.formats.monitoring.routing_tree import parse_routes
 from registry.models import Alertmanager, Integration, LoadedRoutes, Person
+from registry.monitoring.rendering.routing_tree import parse_routes
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.live import releases
 from registry.services.live.instances import Counters
 from tests import sample_data
-from tests.alerting.versions import approve
 from tests.api.conftest import ClientFactory
 from tests.console.browsing import sign_in, text
+from tests.monitoring.alerting.versions import approve
 from tests.queries import QueryLimit
-from tests.registry.services.monitoring.pipeline import Pipeline, fix_typo, hold_production
+from tests.registry.monitoring.pipeline import Pipeline, fix_typo, hold_production
 from tests.reporting import SLUG, report_minutes, send_report
 
 DETAIL = "/api/v1/integrations/orders-to-payments"

@@ -8,8 +8,8 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.models import Alert, Environment, Integration, Person
-from registry.services.gates import release_checks
-from registry.services.monitoring import alerts
+from registry.monitoring import alerts
+from registry.monitoring.gates import release_checks
 from tests.api.conftest import ClientFactory
 from tests.console.browsing import sign_in, text
 

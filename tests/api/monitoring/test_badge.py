@@ -9,8 +9,8 @@ from django.urls import reverse
 
 from api.monitoring.badge import draw
 from registry.models import Integration, Person
+from registry.monitoring import badges
 from registry.services.live import overrides
-from registry.services.monitoring import badges
 from tests.console.browsing import sign_in
 from tests.sample_data import Catalog
 

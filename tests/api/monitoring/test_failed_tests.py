@@ -4,8 +4,8 @@ import pytest
 
 from registry.models import Event
 from tests import sample_data
-from tests.registry.services.monitoring.pipeline import API
-from tests.registry.services.monitoring.sample_scenarios import PAID, SCENARIOS
+from tests.registry.monitoring.pipeline import API
+from tests.registry.monitoring.sample_scenarios import PAID, SCENARIOS
 
 JSON = "application/json"
 DISMISS = f"{API}/failed-tests/dismiss"

@@ -10,11 +10,11 @@ from integration_registry.__main__ import main
 
 from registry.importers import junit
 from registry.models import ScenarioResult, to_version
-from registry.services.monitoring import junit_reports, scenario_results
-from registry.services.monitoring.branches import Branch
+from registry.monitoring import junit_reports, scenario_results
+from registry.monitoring.branches import Branch
 from registry.support.errors import NotAllowed
 from tests import sample_data
-from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
+from tests.registry.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 PASSING = '<testsuite><testcase classname="Café" name="anOrderIsPaid()"/></testsuite>'
 SUITE = """

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 import yaml
 
-from registry.formats.monitoring import RENDERINGS
 from registry.models import Environment, Integration, Person
+from registry.monitoring.rendering import RENDERINGS
 from tests import sample_data
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory

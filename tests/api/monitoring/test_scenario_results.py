@@ -13,7 +13,7 @@ from tests import sample_data
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 from tests.queries import QueryLimit
-from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
+from tests.registry.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 ADDRESS = "/api/v1/integrations/orders-to-payments/scenario-results"
 

@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Environment, HealthPoint, Integration, Person, RedriveJob
 from registry.models.monitoring import history
-from registry.services.monitoring import sampling
+from registry.monitoring import sampling
 from tests import letters
 from tests.api.monitoring.scraping import scrape_metrics
 

@@ -7,12 +7,12 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, to_version
+from registry.monitoring import scenario_results
+from registry.monitoring.scenario_results import ReportedResult
 from registry.services.authoring import revisions
-from registry.services.monitoring import scenario_results
-from registry.services.monitoring.scenario_results import ReportedResult
 from tests import sample_data
 from tests.console.authoring.samples import get_document_page
-from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
+from tests.registry.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 RUN = "https://ci.example.com/run?a=1&b=2"
 

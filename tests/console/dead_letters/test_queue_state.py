@@ -16,7 +16,7 @@ from registry.dead_letters import ledger
 from registry.dead_letters.redrives import jobs
 from registry.inbox import announcing
 from registry.models import Broker, DeadLetter, Environment, InboxWatch, Notice, RedriveItem, RedriveJob
-from registry.services.monitoring.disruptions import announcing as disruptions
+from registry.monitoring.disruptions import announcing as disruptions
 from tests import background, letters, sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives import redriving

@@ -6,7 +6,7 @@ from console.comparisons.comparison import Comparison
 from registry.design.record import documents
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text, store
-from tests.registry.formats.monitoring.subjects import BREAKER, ERRORS
+from tests.registry.monitoring.rendering.subjects import BREAKER, ERRORS
 
 ROUTE = "monitoring.alert_routes.0"
 ERROR_RATE = "Error rate above 2 % for 5 minutes"

@@ -9,10 +9,10 @@ from registry.models import Release, Role
 from registry.services.authoring import revisions
 from registry.services.live import releases
 from registry.services.review import reviews, submitting
-from tests.alerting.versions import approve
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, PlainForm, Window, load_revision, parse, store
 from tests.consumed_topic import RETRY, TOPIC, build_consumer_document
+from tests.monitoring.alerting.versions import approve
 
 PAGE = f"/integrations/{SLUG}/"
 ORDER = "hold back later messages while it retries one, with delays of up to 100 s in all"

@@ -9,8 +9,8 @@ from registry.models import ScenarioResult
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, parse, read_text, store
-from tests.registry.services.monitoring.pipeline import Pipeline
-from tests.registry.services.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
+from tests.registry.monitoring.pipeline import Pipeline
+from tests.registry.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS
 
 pytestmark = pytest.mark.slow
 

@@ -9,8 +9,8 @@ import pytest
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.monitoring import sampling
 from registry.services.live.instances import Counters
-from registry.services.monitoring import sampling
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.marks import read, read_figures

@@ -6,12 +6,12 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Environment, Integration, System
-from registry.services.gates import release_checks
+from registry.monitoring.gates import release_checks
 from registry.services.live import instances
 from registry.services.live.instances import Counters, IntegrationReport
-from tests.alerting import versions
 from tests.console.browsing import sign_in
 from tests.console.marks import read
+from tests.monitoring.alerting import versions
 from tests.reporting import SLUG
 
 OLD_NAME, LIVE_NAME = "payments-api", "payments-v2"

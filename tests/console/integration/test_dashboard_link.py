@@ -4,8 +4,8 @@ import pytest
 
 from registry.models import Person
 from tests import sample_data
-from tests.alerting import versions
 from tests.console.browsing import sign_in, text
+from tests.monitoring.alerting import versions
 from tests.reporting import SLUG
 
 PAGE = f"/integrations/{SLUG}/"

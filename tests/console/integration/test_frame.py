@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from registry.models import Environment
+from registry.monitoring.promises import storing
 from registry.services.live import overrides
-from registry.services.monitoring.promises import storing
 from tests.console.browsing import sign_in
 from tests.console.integration.calling_service import OVERVIEW
 from tests.console.integration.calling_service import design_document as design_document

@@ -9,10 +9,10 @@ from django.utils import timezone
 from integration_registry import OfflineRegistry
 
 from registry.models import InstanceReport, Release
+from registry.monitoring.gates import release_checks
+from registry.monitoring.promises import storing
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from registry.services.gates import release_checks
-from registry.services.monitoring.promises import storing
 from registry.services.review import submitting
 from tests.api.conftest import make_token_client
 from tests.api.live.promises import find_promise

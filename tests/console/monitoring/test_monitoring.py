@@ -7,8 +7,8 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
+from registry.monitoring.rendering import RENDERINGS
 from tests.console.browsing import sign_in, text
 from tests.sample_data import Catalog
 

@@ -9,9 +9,9 @@ from registry.delivery.features import parse_features
 from registry.delivery.reports import LATENCY_BUCKETS_MS, WholeCalls
 from registry.models import Observation, TrafficDay
 from registry.models.monitoring import days
+from registry.monitoring import sampling
 from registry.services.authoring import revisions
 from registry.services.live import instances
-from registry.services.monitoring import sampling
 from registry.telemetry.counted_calls import add_up
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start

@@ -6,10 +6,10 @@ from registry import importers
 from registry.design import rules
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
+from registry.design.synthetic_requests import build_synthetic_request
 from registry.document.pictures.policy_picture import draw
 from registry.exporting.asyncapi import write_asyncapi
 from registry.exporting.markdown import Cover
-from registry.formats.monitoring.synthetic_requests import build_synthetic_request
 from tests.streams import build_contract
 
 

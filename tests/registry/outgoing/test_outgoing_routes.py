@@ -13,9 +13,9 @@ import pytest
 from django.core.mail import mailers
 
 from registry.models import ProviderAnswer
+from registry.monitoring import prometheus
 from registry.outgoing import outgoing_http, outgoing_routes
 from registry.outgoing.outgoing_routes import Routes
-from registry.services.monitoring import prometheus
 from server.config import outgoing
 from server.config.connection_urls import parse_mail_url
 from server.config.environment import BadEnvironment

@@ -5,9 +5,9 @@ import math
 import pytest
 
 from registry.design.record import documents
-from registry.formats.monitoring.outcomes import Outcomes
 from registry.telemetry.estimates import list_estimates
 from registry.telemetry.names import Matcher
+from registry.telemetry.outcomes import Outcomes
 from registry.telemetry.readings import PairReading, Rates, SourceReading
 from registry.telemetry.summary import Summary
 from registry.telemetry.wording import format_p99

@@ -5,8 +5,8 @@ from http import HTTPStatus
 import grpc
 import pytest
 
-from registry.formats.monitoring.telemetry import BY_NAME
 from registry.telemetry.current import Proof
+from registry.telemetry.instrumentation import BY_NAME
 from registry.telemetry.pair_states import PairState, advance
 from registry.telemetry.readings import SourceReading
 

@@ -10,7 +10,7 @@ from redis import Redis
 from registry.dead_letters.connecting import connections
 from registry.models import ConsumerLag, Integration, Person
 from registry.models.monitoring import history
-from registry.services.monitoring import sampling
+from registry.monitoring import sampling
 from tests import background, letters
 from tests.sample_data import Catalog
 

@@ -13,7 +13,7 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending, settling
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person, RedriveJob
 from registry.models.dead_letters.letters import select_open_since
-from registry.services.monitoring import queue_states
+from registry.monitoring import queue_states
 from tests import letters as factories
 from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import (

@@ -11,7 +11,7 @@ from registry.dead_letters.redrives import consumption, waves
 from registry.inbox import tasks
 from registry.inbox.action_rows import TaskKind
 from registry.models import DeadLetterSource, RedriveJob
-from registry.services.monitoring import queue_states
+from registry.monitoring import queue_states
 from tests import letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import run_cycles

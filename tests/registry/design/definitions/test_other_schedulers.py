@@ -9,7 +9,7 @@ import pytest
 
 from registry.design.definitions import schedules
 from registry.design.record import DesignRecord
-from registry.formats.monitoring.synthetic_requests import DEFAULT_TRIGGER, get_trigger
+from registry.design.synthetic_requests import DEFAULT_TRIGGER, get_trigger
 from tests.programs import find_program
 
 PARTS = (

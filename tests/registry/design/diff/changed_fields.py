@@ -9,8 +9,8 @@ from registry.design.diff.wording import name_binding_change
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import Part, Trait, list_fields_with
 from registry.design.record.findings import InvalidRecord
-from registry.formats.monitoring import RENDERINGS
-from registry.formats.monitoring.subject import MonitoredEnvironment, Subject
+from registry.monitoring.rendering import RENDERINGS
+from registry.monitoring.rendering.subject import MonitoredEnvironment, Subject
 from tests.registry.design.rules.sample import SAMPLE
 
 

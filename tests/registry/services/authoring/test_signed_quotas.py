@@ -9,7 +9,7 @@ from registry.design.rules.base import RULES_BY_PART
 from registry.design.rules.calls.limits import QUOTA_RULE
 from registry.services.authoring import revisions
 from tests import sample_data
-from tests.alerting import versions
+from tests.monitoring.alerting import versions
 
 
 def build_document(staging=None, **limits):

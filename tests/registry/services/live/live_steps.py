@@ -4,9 +4,9 @@ import json
 from typing import Any
 
 from registry.models import Environment, Integration, Person, Revision
+from registry.monitoring.gates import release_checks
+from registry.monitoring.gates.checks import Check
 from registry.services.authoring import revisions
-from registry.services.gates import release_checks
-from registry.services.gates.checks import Check
 from registry.services.review import submitting
 
 PATCH: dict[str, Any] = {

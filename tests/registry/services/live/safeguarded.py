@@ -5,8 +5,8 @@ from datetime import timedelta
 from django.utils import timezone
 
 from registry.models import Person
-from registry.services.monitoring import alerts
-from registry.services.monitoring.alerts import AlertReport
+from registry.monitoring import alerts
+from registry.monitoring.alerts import AlertReport
 
 
 def report(

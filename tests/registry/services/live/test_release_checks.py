@@ -8,10 +8,10 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import DeadLetterGroup, Environment, GroupHour, Integration, Person
+from registry.monitoring.gates import release_checks, retirement_checks
+from registry.monitoring.gates.checks import is_possible
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
-from registry.services.gates import release_checks, retirement_checks
-from registry.services.gates.checks import is_possible
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, IntegrationReport, Refusal
 from tests import letters

@@ -11,14 +11,14 @@ from registry.delivery.reports import OwnUrl
 from registry.models import Environment, Integration, LivePeriod, VersionMinute
 from registry.models.monitoring.health import ObservedReading
 from registry.models.monitoring.messages import MessageHour
-from registry.services.gates import release_checks
+from registry.monitoring import call_results
+from registry.monitoring.gates import release_checks
 from registry.services.live import overrides, releases
 from registry.services.live.instances import Counters
-from registry.services.monitoring import call_results
 from registry.telemetry.current import Doubt, Reading
 from tests import letters
+from tests.registry.monitoring.pipeline import Pipeline, fix_typo, hold_production
 from tests.registry.services.live.live_steps import PATCH, get_states
-from tests.registry.services.monitoring.pipeline import Pipeline, fix_typo, hold_production
 from tests.reporting import send_report
 
 

@@ -9,8 +9,8 @@ from registry.services.live import overrides, releases
 from registry.services.notifications import override_notices
 from registry.services.review import reminders, reviews, submitting
 from tests import sample_data
-from tests.alerting import versions
 from tests.change_sets.steps import deliver_mails
+from tests.monitoring.alerting import versions
 from tests.registry.services.review.signing_steps import submit
 
 pytestmark = pytest.mark.long("authoring")
