@@ -46,8 +46,8 @@ def measure(keys: list[int]) -> dict[str, float]:
     from django.db import connection
 
     from bench.pages.processor_time import make_clock
+    from registry.change_sets import starting
     from registry.models import Integration, Person, SignOff
-    from registry.services.change_sets import starting
     from tests.change_sets import steps
 
     author, signer = Person.objects.get(username="arch"), Person.objects.get(username="plat1")

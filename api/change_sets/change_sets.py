@@ -10,11 +10,11 @@ from api.change_sets import shapes
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_PARAMETERS, describe
 from registry.access import permissions
+from registry.change_sets import moving, previews, reading, starting
+from registry.change_sets.runs import Action
 from registry.design.change_sets.summaries import Summary
 from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, Environment, Integration, Person, Release, Review, paginate
-from registry.services.change_sets import moving, previews, reading, starting
-from registry.services.change_sets.runs import Action
 from registry.services.validation import clean_line
 from registry.support.errors import Invalid
 

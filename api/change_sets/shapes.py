@@ -6,7 +6,7 @@ from typing import Any, Literal
 from pydantic import Field
 
 from api.shapes import Page, Shape, Text
-from registry.services.change_sets.starting import MAX_RECORDS
+from registry.change_sets.starting import MAX_RECORDS
 
 
 class ChangeSetRecords(Shape):

@@ -16,10 +16,10 @@ from api.live.shapes import TracingSettings
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
 from api.shapes import Timestamp
+from registry.change_sets.remnants import describe_fellow_records
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted import parse_untrusted
 from registry.models import Environment, Integration
-from registry.services.change_sets.remnants import describe_fellow_records
 from registry.services.live import overrides, rollouts, schedules
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.loading import load_state, make_plans

@@ -13,9 +13,9 @@ from console.error_pages import get_status
 from console.forms.action_forms import FlagField, NumberListField, ReasonForm, TextListField
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.change_sets import moving, reading, remnants
+from registry.change_sets.runs import Action
 from registry.models import Environment
-from registry.services.change_sets import moving, reading, remnants
-from registry.services.change_sets.runs import Action
 from registry.services.validation import truncate
 from registry.support.errors import DomainError
 

@@ -19,9 +19,9 @@ from console.forms.action_forms import ActionForm, TextField, TextListField
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.change_sets import finishing, moving, reading, remnants, signing
 from registry.design.change_sets.summaries import Summary
 from registry.models import ChangeSet, ChangeSetEntry, Environment, Person, Review, Role, paginate
-from registry.services.change_sets import finishing, moving, reading, remnants, signing
 from registry.support.errors import DomainError
 
 _CHOICE = re.compile(rf"\b([0-9]{{1,18}}):({'|'.join(Role.values)}):([0-9a-f]{{64}}):([0-9a-f]*):?([0-9a-f]*)")

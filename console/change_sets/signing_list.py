@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 
+from registry.change_sets.signing import WaitingRecord
 from registry.design.change_sets.summaries import Line, Summary, find_largest_group
 from registry.models import ChangeSetEntry
-from registry.services.change_sets.signing import WaitingRecord
 
 Sentences = list[tuple[str, list[str]]]
 """Sentences, each with the names of the records that it applies to. No names means all records."""

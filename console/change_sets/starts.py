@@ -14,8 +14,8 @@ from console.forms.action_forms import ActionForm, FlagField, LineField, TextLis
 from console.lists.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.change_sets import finishing, starting
 from registry.models import Environment, HouseRule, Integration, Person, Revision, System
-from registry.services.change_sets import finishing, starting
 from registry.services.validation import is_storable
 from registry.support.errors import Conflict, DomainError, Invalid
 

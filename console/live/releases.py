@@ -24,12 +24,12 @@ from console.lists.listings import clean_param
 from console.live.release_comparison import Difference, build_sides, compare_plan, list_risky_changes
 from console.requests import PageRequest, View
 from registry.access import permissions
+from registry.change_sets.remnants import describe_fellow_records
 from registry.design.record.findings import Problem
 from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
 from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.history import load_around
 from registry.monitoring.gates import release_checks
-from registry.services.change_sets.remnants import describe_fellow_records
 from registry.services.live import releases, rollouts, schedules
 from registry.services.live.plans.loading import load_state, make_plans
 from registry.services.live.plans.notes import describe_missing_url, list_notes

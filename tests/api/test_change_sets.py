@@ -9,7 +9,7 @@ from registry.services.catalog import entries
 from registry.services.live import releases
 from tests import sample_data
 from tests.change_sets import steps
-from tests.registry.services.change_sets.actions import submit
+from tests.registry.change_sets.actions import submit
 
 pytestmark = pytest.mark.quick
 

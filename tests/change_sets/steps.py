@@ -6,10 +6,10 @@ from datetime import timedelta
 from django.core import mail
 from django.db.models import F
 
+from registry.change_sets import runs, starting
 from registry.models import ChangeSet, ChangeSetRun, Integration, OutboxMessage
 from registry.services import outbox
 from registry.services.authoring import integrations, revisions
-from registry.services.change_sets import runs, starting
 from registry.services.review import submitting
 from tests import sample_data
 from tests.console.browsing import form, markup, sign_in

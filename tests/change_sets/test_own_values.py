@@ -2,12 +2,12 @@
 
 import pytest
 
+from registry.change_sets import starting
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import documents
 from registry.models import ChangeSet, Integration, Review, SignOff
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from registry.services.change_sets import starting
 from registry.services.review import reviews
 from tests import sample_data
 from tests.api.conftest import make_token_client

@@ -3,6 +3,7 @@
 import pytest
 from model_bakery.utils import seq
 
+from registry.change_sets import starting
 from registry.models import (
     ChangeSet,
     ChangeSetRun,
@@ -19,7 +20,6 @@ from registry.services import obstacles
 from registry.services.authoring import revisions
 from registry.services.background import acting
 from registry.services.catalog import entries
-from registry.services.change_sets import starting
 from registry.services.live import overrides
 from registry.services.review import reviews
 from tests import sample_data

@@ -11,7 +11,7 @@ import django
 def work(last_statement):
     from django.db import connection
 
-    from registry.services.change_sets import runs
+    from registry.change_sets import runs
 
     numbers = itertools.count(1)
 
@@ -27,7 +27,7 @@ def work(last_statement):
 
 if __name__ == "__main__":
     django.setup()
-    import registry.services.change_sets.runs  # noqa: F401 - loaded once for all workers
+    import registry.change_sets.runs  # noqa: F401 - loaded once for all workers
 
     for line in sys.stdin:
         if os.fork() == 0:

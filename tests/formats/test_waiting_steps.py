@@ -5,12 +5,12 @@ from importlib import import_module
 
 import pytest
 
+from registry.change_sets import moving, runs
 from registry.services.background import acting
-from registry.services.change_sets import moving, runs
 from registry.services.live import releases
 from tests import database
-from tests.registry.services.change_sets.samples import production as production
-from tests.registry.services.change_sets.samples import staged as staged
+from tests.registry.change_sets.samples import production as production
+from tests.registry.change_sets.samples import staged as staged
 
 EXPIRE_STEPS = import_module("registry.migrations.0166_work_of_old_processes").EXPIRE_STEPS
 

@@ -9,9 +9,9 @@ from django.db.models import CASCADE, ForeignObjectRel
 from model_bakery import baker
 
 from registry import models
+from registry.change_sets import previews
 from registry.services.authoring import corrections, revisions
 from registry.services.catalog import entries, removal
-from registry.services.change_sets import previews
 from registry.services.review import reviews, threads
 from tests.drafts import save_section
 

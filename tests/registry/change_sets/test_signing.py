@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
+from registry.change_sets import previews, proposing, reading, runs, signing
 from registry.models import Membership, Review, SignOff
 from registry.services.authoring import attachments, revisions
 from registry.services.background import acting
 from registry.services.catalog import entries
-from registry.services.change_sets import previews, proposing, reading, runs, signing
 from registry.services.review import grouping
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps
-from tests.registry.services.change_sets.actions import submit
-from tests.registry.services.change_sets.samples import FACT
+from tests.registry.change_sets.actions import submit
+from tests.registry.change_sets.samples import FACT
 
 pytestmark = pytest.mark.quick
 

@@ -2,15 +2,15 @@
 
 import pytest
 
+from registry.change_sets import finishing, previews, proposing, reading
 from registry.models import Review, Revision
 from registry.services.authoring import attachments, lifecycle, revisions
 from registry.services.catalog import entries
-from registry.services.change_sets import finishing, previews, proposing, reading
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import add_region, get_contract, reword
-from tests.registry.services.change_sets.actions import API, SLUG, add_house_rule, submit
+from tests.registry.change_sets.actions import API, SLUG, add_house_rule, submit
 
 
 def read_obstacle(change_set):

@@ -5,15 +5,15 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.change_sets import previews
 from registry.design.change_sets.edits import ASKED
 from registry.models import ChangeSet
 from registry.services.background import acting
 from registry.services.catalog import entries
-from registry.services.change_sets import previews
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.change_sets import steps
-from tests.registry.services.change_sets.actions import add_house_rule, read_state, submit
+from tests.registry.change_sets.actions import add_house_rule, read_state, submit
 
 
 @pytest.fixture

@@ -12,10 +12,10 @@ from django.db import InterfaceError, OperationalError, transaction
 from django.utils import timezone
 
 from registry.access import scoping
+from registry.change_sets import drafts, steps
 from registry.design.change_sets.edits import DoesNotFit
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep, Person
 from registry.services.background import acting, queues
-from registry.services.change_sets import drafts, steps
 from registry.services.notifications import change_set_notices
 from registry.services.review import grouping
 from registry.support import origin

@@ -5,16 +5,16 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.change_sets import moving, reading, signing
+from registry.change_sets.runs import Action
 from registry.models import Environment, Release, Review
-from registry.services.change_sets import moving, reading, signing
-from registry.services.change_sets.runs import Action
 from registry.services.live import overrides, releases, schedules
 from registry.services.review import threads
 from tests.change_sets import steps
 from tests.on_call import ops_on_call as ops_on_call
-from tests.registry.services.change_sets.actions import submit
-from tests.registry.services.change_sets.samples import production as production
-from tests.registry.services.change_sets.samples import staged as staged
+from tests.registry.change_sets.actions import submit
+from tests.registry.change_sets.samples import production as production
+from tests.registry.change_sets.samples import staged as staged
 
 pytestmark = pytest.mark.slow
 

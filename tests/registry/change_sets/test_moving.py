@@ -2,13 +2,13 @@
 
 import pytest
 
-from registry.services.change_sets import moving
-from registry.services.change_sets.runs import Action
+from registry.change_sets import moving
+from registry.change_sets.runs import Action
 from registry.services.live import overrides, releases
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data
-from tests.registry.services.change_sets.samples import production as production
-from tests.registry.services.change_sets.samples import staged as staged
+from tests.registry.change_sets.samples import production as production
+from tests.registry.change_sets.samples import staged as staged
 
 
 @pytest.mark.long("review")

@@ -4,11 +4,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from registry.access import permissions
+from registry.change_sets import reading, recipes, starting
 from registry.design.change_sets.edits import ASKED, DoesNotFit, apply_edits
 from registry.design.change_sets.stored import Recipe
 from registry.design.record.findings import InvalidRecord
 from registry.models import ChangeSet, ChangeSetEntry, Person, Revision
-from registry.services.change_sets import reading, recipes, starting
 from registry.support.errors import Conflict, NotAllowed
 
 MAX_COMPARED = 50

@@ -8,9 +8,9 @@ from typing import Any
 from django.db.models import OuterRef, Subquery
 
 from registry.access import permissions
+from registry.change_sets import reading, runs
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Environment, Person, Release, Review, Revision
 from registry.models.live.releases import ReleaseQuerySet
-from registry.services.change_sets import reading, runs
 from registry.services.live.plans.loading import load_states, make_plans
 from registry.services.live.plans.notes import Note, list_notes
 from registry.services.live.plans.plan import Plan, to_confirmed

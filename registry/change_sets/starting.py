@@ -9,6 +9,7 @@ from django.db.models import QuerySet, Value
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.change_sets import drafts, runs
 from registry.design import secret_text
 from registry.design.change_sets import copying
 from registry.design.change_sets.stored import Recipe
@@ -32,7 +33,6 @@ from registry.models import (
 )
 from registry.models.contacts import find_address
 from registry.models.sql import build_condition
-from registry.services.change_sets import drafts, runs
 from registry.services.validation import MAX_LINE_LENGTH, Validator, clean_line, truncate
 from registry.support import streaming
 from registry.support.errors import Conflict, Invalid

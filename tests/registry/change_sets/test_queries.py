@@ -2,10 +2,10 @@
 
 import pytest
 
-from registry.services.change_sets import reading, signing
+from registry.change_sets import reading, signing
 from tests.change_sets import steps
 from tests.queries import QueryLimit
-from tests.registry.services.change_sets.actions import submit
+from tests.registry.change_sets.actions import submit
 
 pytestmark = pytest.mark.slow
 SUBMIT_LIMIT, SIGN_LIMIT = 380, 130

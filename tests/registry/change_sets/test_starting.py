@@ -2,13 +2,13 @@
 
 import pytest
 
+from registry.change_sets import finishing, proposing, starting
 from registry.models import AccessPolicy, ChangeSet
-from registry.services.change_sets import finishing, proposing, starting
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.change_sets import steps
-from tests.registry.services.change_sets.actions import API, SLUG
-from tests.registry.services.change_sets.samples import FACT
+from tests.registry.change_sets.actions import API, SLUG
+from tests.registry.change_sets.samples import FACT
 
 pytestmark = pytest.mark.quick
 

@@ -5,7 +5,7 @@ import pytest
 from registry.models import Environment, Review
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import shorten_total
-from tests.registry.services.change_sets.actions import API, SLUG, submit
+from tests.registry.change_sets.actions import API, SLUG, submit
 from tests.states import shared_fixture
 
 

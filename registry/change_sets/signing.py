@@ -9,13 +9,13 @@ from django.db.models import F
 from django.utils import timezone
 
 from registry.access import permissions, scoping
+from registry.change_sets import runs
+from registry.change_sets.effects import describe_forecast
 from registry.design.change_sets.summaries import Summary
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Severity
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Delegation, Person, Review, Role, SignOff, Thread
 from registry.services.accounts.identities import Identity
-from registry.services.change_sets import runs
-from registry.services.change_sets.effects import describe_forecast
 from registry.services.live.forecasts import forecast_approvals
 from registry.services.review import reviews
 from registry.support.errors import Conflict
