@@ -17,8 +17,8 @@ from api.shapes import Shape
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Event
+from registry.review import log_reading
 from registry.services.audit import following
-from registry.services.review import log_reading
 
 PARAMETERS = (
     query_parameter("since", "A day or a time, such as 2026-03-03T09:00:00Z. UTC without an offset. Default: all."),

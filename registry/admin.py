@@ -8,7 +8,7 @@ from django.views.generic import RedirectView
 
 from registry.access import permissions
 from registry.models import ChainHead, Event, OutboxMessage, Person, Release
-from registry.services.review import log_reading
+from registry.review import log_reading
 
 
 class Site(admin.AdminSite):

@@ -26,6 +26,7 @@ from registry.monitoring.alerting import alertmanager_reading, rule_reading
 from registry.monitoring.disruptions import announcing
 from registry.monitoring.observations import comparing, past, reading
 from registry.monitoring.promises import storing
+from registry.review import reminders
 from registry.services import obstacles, outbox
 from registry.services.accounts import delegations
 from registry.services.authoring import attachments, lifecycle, rechecks, review_dates, surveys, uploads
@@ -35,7 +36,6 @@ from registry.services.importing import runs as import_runs
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
-from registry.services.review import reminders
 
 log = logging.getLogger(__name__)
 

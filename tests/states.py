@@ -18,8 +18,8 @@ from django.core.management import call_command
 from redis import Redis
 
 from registry.models import Integration, Person, Review, Revision
+from registry.review import submitting
 from registry.services.authoring import integrations
-from registry.services.review import submitting
 from tests import database, sample_data
 
 Fixtures = dict[str, Any]

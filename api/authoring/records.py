@@ -33,8 +33,8 @@ from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
 from registry.models import Revision, find_version, paginate
+from registry.review import submitting
 from registry.services.authoring import corrections, integrations, labels, revisions, value_changes, verdicts
-from registry.services.review import submitting
 from registry.support import released_api
 from registry.support.errors import Conflict
 

@@ -10,7 +10,7 @@ from api.authoring.shapes import Review
 from api.endpoints import Endpoint, get_revision
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
-from registry.services.review import reviews
+from registry.review import reviews
 
 
 class SignatureWithdrawal(Shape):

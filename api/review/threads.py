@@ -16,7 +16,7 @@ from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.shapes import Page, Shape, Text
 from registry.access import permissions
 from registry.models import Comment, Thread, paginate
-from registry.services.review import comment_versions, threads
+from registry.review import comment_versions, threads
 
 STATES = ("open", "resolved")
 PROBLEMS = ("not-found", "conflict")

@@ -10,8 +10,8 @@ from api import shapes
 from api.endpoints import Endpoint
 from api.openapi_decorators import describe
 from api.problems import ApiError, read_only
-from registry.services.review import verification
-from registry.services.review.verification import Check
+from registry.review import verification
+from registry.review.verification import Check
 from registry.support import signing
 
 

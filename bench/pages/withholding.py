@@ -36,7 +36,7 @@ settings.AUTHENTICATION_BACKENDS = ["django.contrib.auth.backends.ModelBackend"]
 """
 WITHHOLD = f"""
 from registry.models import Integration, Person
-from registry.services.review import threads
+from registry.review import threads
 from registry.services.withholding import acts
 ivy = Person.objects.get(username="ivy")
 revision = Integration.objects.filter(current__state="in_review").order_by("slug")[0].current

@@ -18,11 +18,11 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters.redrives import jobs
 from registry.models import Membership, Person
+from registry.review import reviews
 from registry.services.accounts import delegations, grants, holdings, people, tokens
 from registry.services.live import schedules
 from registry.services.notifications import webhooks
 from registry.services.reorganising import requests
-from registry.services.review import reviews
 
 REASON = "An administrator ended it on its person's page."
 

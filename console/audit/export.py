@@ -10,7 +10,7 @@ from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Event
-from registry.services.review import log_reading
+from registry.review import log_reading
 from registry.support import streaming
 
 

@@ -9,8 +9,8 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Event, Integration, Person, paginate
+from registry.review import log_reading
 from registry.services.audit import event_names, integrity
-from registry.services.review import log_reading
 
 MAX_SUGGESTIONS = 200
 MAX_VERIFIED = 200_000

@@ -11,8 +11,8 @@ from registry.design.record import DesignRecord, labels
 from registry.document.comparing.change_list import ListedChange, list_changes
 from registry.document.pictures import message_picture, policy_picture
 from registry.document.reading.assembling import draw_document
+from registry.review.real_calls import withhold_praise
 from registry.services.authoring.verdicts import apply_own_rules
-from registry.services.real_calls import withhold_praise
 
 BySubject = list[tuple[str, list[Consequence]]]
 

@@ -33,7 +33,7 @@ from registry.monitoring.promises.promise import Promise
 from registry.monitoring.promises.situation import Situation, load_row
 from registry.monitoring.promises.topics import list_shared_queues
 from registry.monitoring.queue_states import QueueState
-from registry.services.traffic import load_traffic
+from registry.review.traffic import load_traffic
 from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
 

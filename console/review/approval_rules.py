@@ -14,7 +14,7 @@ from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry.access import permissions
 from registry.models import ApprovalRule, Integration, Role
-from registry.services.review import approvals
+from registry.review import approvals
 from registry.support.errors import Invalid
 
 TEMPLATE = "console/review/approval_rule.html"

@@ -12,7 +12,7 @@ from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Comment
-from registry.services.review import comment_versions, threads
+from registry.review import comment_versions, threads
 
 LEAD = "Auditors can still read the earlier text, and e-mails that were sent keep it."
 

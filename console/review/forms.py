@@ -10,7 +10,7 @@ from registry.design.record import SECTIONS, labels
 from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import FIVE_ROLES, ApprovalRule, Role
-from registry.services.review.approvals import MAX_SIGNATURES
+from registry.review.approvals import MAX_SIGNATURES
 
 RECORD_CONDITIONS = ("criticalities", "types", "systems", "teams", "tags", "classifications", "has_external_party")
 SECTION_CONDITIONS = ("touches", "within")

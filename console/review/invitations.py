@@ -20,8 +20,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.base import SLUG_PATTERN
 from registry.models import Revision
-from registry.services.review import invitations
-from registry.services.review.invitations import Position
+from registry.review import invitations
+from registry.review.invitations import Position
 
 RETURN_PAGES: dict[str, str] = {Revision.State.IN_REVIEW: "review", Revision.State.DRAFT: "submit"}
 

@@ -13,8 +13,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.diff.consequence import format_names
 from registry.models import Review, paginate
+from registry.review import reminders
 from registry.services import signers
-from registry.services.review import reminders
 from registry.support.errors import Conflict
 
 PAGE_SIZE = 25

@@ -31,14 +31,14 @@ from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS
 from registry.design.writing import error_table
 from registry.models import Environment, Integration, Override, Person, Revision
-from registry.services import coverage, real_calls
+from registry.review import quick_changes, real_calls
+from registry.review.traffic import load_traffic
+from registry.services import coverage
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import across, revisions
 from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import quick_changes
 from registry.services.signers import list_signers
-from registry.services.traffic import load_traffic
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TARGET_PARAMS = ("environment", "contract", "operation", "override")

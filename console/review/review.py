@@ -37,12 +37,12 @@ from registry.models import (
     Visit,
     to_version,
 )
-from registry.services import coverage, real_calls
+from registry.review import real_calls, reviews, viewed
+from registry.review.traffic import load_kept_traffic, load_traffic
+from registry.services import coverage
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.review import reviews, viewed
 from registry.services.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
-from registry.services.traffic import load_kept_traffic, load_traffic
 from registry.support.errors import DomainError, Invalid
 
 

@@ -22,13 +22,12 @@ from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
-from registry.services import real_calls
+from registry.review import real_calls, reviews
+from registry.review.traffic import load_traffic
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.plan import StalePlan
-from registry.services.review import reviews
-from registry.services.traffic import load_traffic
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
 

@@ -37,13 +37,13 @@ from registry.models import (
     Revision,
     Role,
 )
-from registry.services import coverage, real_calls, requirements
+from registry.review import real_calls, reviews, submitting
+from registry.review.obstacles import list_obstacles
+from registry.review.traffic import load_traffic
+from registry.services import coverage, requirements
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import reviews, submitting
-from registry.services.review.obstacles import list_obstacles
 from registry.services.signers import list_signers
-from registry.services.traffic import load_traffic
 from registry.support.errors import DomainError, Invalid, Stale
 
 

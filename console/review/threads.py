@@ -28,7 +28,7 @@ from registry.document.inputs import typed_values
 from registry.document.inputs.cells import to_control_text
 from registry.document.wording import format_value
 from registry.models import Comment, Person, Revision, Thread
-from registry.services.review import pending, proposals, threads, viewed
+from registry.review import pending, proposals, threads, viewed
 from registry.support.errors import Conflict, DomainError, Invalid
 
 

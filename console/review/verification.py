@@ -9,8 +9,8 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Review
-from registry.services.review import evidence as bundles
-from registry.services.review import verification
+from registry.review import evidence as bundles
+from registry.review import verification
 from registry.support import signing
 
 

@@ -30,8 +30,8 @@ from registry.models import Environment, InstanceReport, Integration, Release, S
 from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.models.monitoring import minutes
 from registry.models.monitoring.messages import load_consumption
+from registry.review.traffic import load_traffic
 from registry.services.accounts import tokens
-from registry.services.traffic import load_traffic
 
 
 class ConnectForm(forms.Form):

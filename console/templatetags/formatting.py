@@ -28,8 +28,8 @@ from registry.models import DeadLetter, DeadLetterGroup, Integration
 from registry.models.dead_letters.letters import strip_package
 from registry.models.topics import Declaration
 from registry.monitoring.promises.promise import Promise
+from registry.review.real_calls import describe_worst
 from registry.services.audit import event_names
-from registry.services.real_calls import describe_worst
 from registry.support.ages import MINUTE, format_age
 
 register = template.Library()

@@ -10,7 +10,7 @@ from registry.design.diff import Consequence
 from registry.design.rules.across.impact import Impact
 from registry.document.comparing import change_list
 from registry.models import Person, Review
-from registry.services.review import threads
+from registry.review import threads
 
 register = template.Library()
 register.filter("works_alone", permissions.works_alone)

@@ -14,9 +14,9 @@ from registry.design.record.findings import Finding, Severity
 from registry.design.writing import essentials
 from registry.importers.text_settings import list_text_settings
 from registry.models import ChangeSetEntry, Integration, Person, Revision
+from registry.review import obstacles
 from registry.services import locks
 from registry.services.authoring import descriptions, revisions, verdicts
-from registry.services.review import obstacles
 from registry.services.validation import truncate
 from registry.support.errors import Conflict
 

@@ -14,12 +14,12 @@ from registry.design.change_sets.edits import ASKED, Edit
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Role, filter_by_permission
+from registry.review import reviews
 from registry.services.accounts import machines
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.authoring import starting
 from registry.services.notifications import change_set_notices
-from registry.services.review import reviews
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

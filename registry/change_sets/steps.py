@@ -13,11 +13,11 @@ from registry.design.change_sets.summaries import summarize
 from registry.design.record import DesignRecord, documents, labels, pointers
 from registry.design.record.findings import Finding, InvalidRecord, Severity
 from registry.models import ChangeSetEntry, Environment, Integration, Person, Release, Review, Revision, Role
+from registry.review import grouping, reviews, submitting
 from registry.services import locks, requirements, signers
 from registry.services.authoring import corrections, readiness, revisions, verdicts
 from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import grouping, reviews, submitting
 from registry.support.errors import Conflict
 
 

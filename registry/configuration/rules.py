@@ -12,9 +12,9 @@ from registry.design.record import SECTIONS
 from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, CustomField, HouseRule, Person, Role
+from registry.review import approvals
 from registry.services.authoring import house_rules
 from registry.services.catalog import custom_fields
-from registry.services.review import approvals
 
 Minimums = Annotated[
     dict[str, int],

@@ -27,7 +27,7 @@ from registry.exporting import note_html
 from registry.models import Environment
 from registry.models.contacts import Contact
 from registry.monitoring.promises.promise import Promise
-from registry.services.real_calls import withhold_praise
+from registry.review.real_calls import withhold_praise
 from registry.telemetry.estimates import Estimate
 
 type ByBlock[Remark] = dict[str, list[tuple[Node, Remark]]]

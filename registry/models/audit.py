@@ -67,7 +67,7 @@ class Event(models.Model):
     hash = models.CharField(max_length=64, db_default="")
 
     reasons: Mapping[str, str] = MappingProxyType({})
-    """What the reader may see of its reasons about dead letters: see `registry.services.review.log_reading`."""
+    """What the reader may see of its reasons about dead letters: see `registry.review.log_reading`."""
 
     objects = EventQuerySet.as_manager()
 

@@ -11,8 +11,8 @@ from registry.access import scoping
 from registry.access.scoping import findings, tables
 from registry.design.record.findings import Finding, RelatedPlace, Severity
 from registry.models import Integration, Membership, Notice, Person, Revision
+from registry.review import threads
 from registry.services.authoring import integrations, labels
-from registry.services.review import threads
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT, OpenBlock, PlainForm

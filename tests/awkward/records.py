@@ -11,9 +11,9 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.base import MAX_SLUG_LENGTH
 from registry.design.record.findings import Severity
 from registry.models import Environment, Integration, Person, System, Team
+from registry.review import reviews, submitting
 from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries
-from registry.services.review import reviews, submitting
 from registry.support.errors import DomainError
 from tests import record_fields
 

@@ -28,13 +28,13 @@ from registry.models import (
     Token,
 )
 from registry.monitoring import synthetic_checks
+from registry.review import approvals
 from registry.services.accounts import tokens
 from registry.services.authoring import lifecycle, lists
 from registry.services.catalog import custom_fields
 from registry.services.importing import followed_sources
 from registry.services.importing.description_updates import Selection
 from registry.services.notifications import webhooks
-from registry.services.review import approvals
 from server.places import PROJECT
 from tests.access import company
 from tests.awkward import tour

@@ -8,10 +8,10 @@ from registry.formats.dialects import DIALECTS
 from registry.models import System
 from registry.monitoring.observations import comparing
 from registry.monitoring.rendering import RENDERINGS
+from registry.review import reminders
 from registry.services import obstacles, outbox
 from registry.services.accounts import tokens
 from registry.services.authoring import rechecks, surveys
-from registry.services.review import reminders
 from tests.access import company
 from tests.awkward.visitor import UNCHANGING_PATHS
 

@@ -16,12 +16,12 @@ from registry.models import (
     SignOff,
     System,
 )
+from registry.review import reviews
 from registry.services import obstacles
 from registry.services.authoring import revisions
 from registry.services.background import acting
 from registry.services.catalog import entries
 from registry.services.live import overrides
-from registry.services.review import reviews
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells

@@ -4,7 +4,7 @@ import pytest
 from django.core.cache import cache
 
 from registry.models import Environment
-from registry.services.review import reviews
+from registry.review import reviews
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text

@@ -18,9 +18,9 @@ OTHER_MEANINGS = re.compile(
 READ_BY_PROGRAMS = (
     # Exported files
     "registry/formats/dialects/",
-    "registry/formats/evidence/",
+    "registry/review/evidence_files/",
     "registry/monitoring/rendering/",
-    "registry/services/review/evidence.py",
+    "registry/review/evidence.py",
     # The output of `verify`, and the settings server's log
     "registry/management/commands/verify.py",
     "registry/delivery/feed.py",

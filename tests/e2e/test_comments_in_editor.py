@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Comment, Person, Revision
-from registry.services.review import threads
+from registry.review import threads
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]
 EDITOR = "/integrations/delivery-slots/design/"

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Route, expect
 
 from registry.models import Comment, Person
-from registry.services.review import submitting
+from registry.review import submitting
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision
 from tests.e2e import editor_page

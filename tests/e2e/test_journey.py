@@ -23,9 +23,9 @@ from registry.models import (
     SyntheticCheckOutage,
 )
 from registry.monitoring import synthetic_checks
+from registry.review import approvals, reviews, threads
 from registry.services.accounts import delegations
 from registry.services.notifications import webhooks
-from registry.services.review import approvals, reviews, threads
 from tests.e2e.journey_steps import SIGNERS, fetch, issue_token
 from tests.e2e.writing import Author
 

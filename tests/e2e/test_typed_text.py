@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Comment, Review, Revision
-from registry.services.review import reviews
+from registry.review import reviews
 from tests.change_sets.steps import submit_alone
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("editing")]

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Integration, Person
-from registry.services.review import threads
+from registry.review import threads
 from tests.withholding.traces import KEY
 
 

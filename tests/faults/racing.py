@@ -13,7 +13,7 @@ from registry.models import (
     Person,
     Review,
 )
-from registry.services.review import reviews
+from registry.review import reviews
 from registry.support.errors import DomainError
 
 THREADS = 3

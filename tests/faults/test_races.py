@@ -28,9 +28,9 @@ from registry.models import (
     SignOff,
     Team,
 )
+from registry.review import reviews, submitting, threads
 from registry.services.audit import integrity
 from registry.services.catalog import entries as catalogs
-from registry.services.review import reviews, submitting, threads
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data
 from tests.console.browsing import sign_in

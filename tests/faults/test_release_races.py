@@ -22,10 +22,10 @@ from registry.models import (
     Revision,
     ScheduledRelease,
 )
+from registry.review import submitting
 from registry.services.audit import integrity
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases, schedules
-from registry.services.review import submitting
 from tests.faults.racing import Race, make_signing, name_outcomes, race
 from tests.registry.services.live.live_steps import PATCH
 

@@ -7,9 +7,9 @@ from django.db import IntegrityError, transaction
 
 from registry.design.record import documents
 from registry.models import PendingComment, Revision, Thread
+from registry.review import pending, threads
 from registry.services.audit import integrity
 from registry.services.authoring import revisions
-from registry.services.review import pending, threads
 from tests import database
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision

@@ -54,7 +54,7 @@ FINISH_REVIEW = """
 from io import StringIO
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Integration, Person, Review
-from registry.services.review import reviews
+from registry.review import reviews
 review = Review.objects.open().get()
 for role, username in (("provider_lead", "paul"), ("approver", "zoe")):
     signer = Person.objects.get(username=username)

@@ -4,7 +4,7 @@ from importlib import import_module
 
 from django.utils import timezone
 
-from registry.services.review import pending, threads
+from registry.review import pending, threads
 from tests import database
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, parse

@@ -5,7 +5,7 @@ from importlib import import_module
 from django.utils import timezone
 
 from registry.models import Review, SignOff
-from registry.services.review import reviews, submitting
+from registry.review import reviews, submitting
 from tests import database
 
 FILL = import_module("registry.migrations.0104_states_as_columns").FILL

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 
 from registry.document.sheet_editor import load_editor
 from registry.models import Integration
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.importing import sheet_imports
-from registry.services.review import submitting
 from tests import sample_data
 
 SYSTEMS = [f"app-{letter}" for letter in "abcdefghijkl"]

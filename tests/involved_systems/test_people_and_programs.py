@@ -7,14 +7,14 @@ import pytest
 from registry.design.record import addresses, documents
 from registry.design.record.base import Part, holds_parts
 from registry.models import Integration, Review, Revision
+from registry.review import reviews
 from registry.services.accounts import tokens
 from registry.services.authoring import corrections, revisions
-from registry.services.review import reviews
 from registry.services.set_up import organisation
 from tests.api.conftest import make_token_client
 from tests.involved_systems.console_steps import submit_in_console
 from tests.involved_systems.records import ZEBRA, build_document, build_saga
-from tests.registry.services.review.signing_steps import sign_as, submit
+from tests.registry.review.signing_steps import sign_as, submit
 from tests.sample_data import DOCUMENT
 
 FIRST_VERSION = build_document(

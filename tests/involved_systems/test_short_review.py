@@ -11,17 +11,17 @@ from registry.design.record.base import Trait, list_fields_with
 from registry.models import Environment, Integration, Notice, Organisation, Person, Review, Revision, to_version
 from registry.monitoring import scenario_results
 from registry.monitoring.gates import release_checks
+from registry.review import approvals, reviews
 from registry.services import requirements
 from registry.services.authoring import labels
 from registry.services.live import releases
-from registry.services.review import approvals, reviews
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Invalid
 from tests.console.browsing import sign_in, text
 from tests.involved_systems.console_steps import open_submit_page, read_notice, submit_in_console
 from tests.involved_systems.records import build_document
-from tests.registry.services.review.signing_steps import ALL_FIVE, submit
+from tests.registry.review.signing_steps import ALL_FIVE, submit
 
 TWO = {"author": 1, "approver": 1}
 ROUTE = {"condition": "Any alert", "channel": "pagerduty", "target": "checkout", "escalation": "On call"}

@@ -5,13 +5,13 @@ import json
 import pytest
 
 from registry.models import Integration, Membership, Notice, Person, Review, System
-from registry.services.review import approvals, reviews
+from registry.review import approvals, reviews
 from registry.services.set_up import organisation
 from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import text
 from tests.involved_systems.console_steps import open_submit_page, read_notice, read_review, submit_in_console
 from tests.involved_systems.records import STEP, ZEBRA, build_document, build_saga
-from tests.registry.services.review.signing_steps import ALL_FIVE, find_waiting, sign_as, submit
+from tests.registry.review.signing_steps import ALL_FIVE, find_waiting, sign_as, submit
 from tests.sample_data import DOCUMENT
 
 THREE_PARTIES = build_document(parties=[*DOCUMENT["parties"], ZEBRA], saga=build_saga(service="Marked Kitchen"))

@@ -11,8 +11,8 @@ from registry.design.record import DesignRecord, addresses, documents
 from registry.document.blocks.listing import build_tree
 from registry.document.inputs.answers import takes_answer
 from registry.models import Organisation, Team
+from registry.review import submitting
 from registry.services.authoring import integrations
-from registry.services.review import submitting
 from tests.awkward.visitor import Visitor, undone
 from tests.console.browsing import sign_in, text
 from tests.consumed_topic import TOPIC, build_consumer_document
@@ -80,7 +80,7 @@ def read_pages(record, ann, sign):
 
 
 def test_words_are_shown_wherever_the_value_would_be(catalog, ann, sign, monkeypatch):
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     Team.objects.update(contact="")
     event = {"name": "paid", "type": "com.example.paid", "topic": TOPIC, "published_by": "payment-service"}
     with_values = with_words = documents.parse(build_consumer_document() | {"events": [event]})

@@ -24,13 +24,13 @@ from registry.models import (
     System,
     Team,
 )
+from registry.review import reviews
 from registry.services import obstacles
 from registry.services.accounts import machines, people, tokens
 from registry.services.authoring import rechecks, revisions
 from registry.services.catalog import entries
 from registry.services.live import releases
 from registry.services.reorganising import rights as named_rights
-from registry.services.review import reviews
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data, states
 from tests.api.conftest import make_token_client

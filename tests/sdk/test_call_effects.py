@@ -11,8 +11,8 @@ from sdk_contract.provider import Reply
 
 from registry.design.record import addresses
 from registry.models import TrafficDay
-from registry.services.real_calls import list_effects
-from registry.services.traffic import load_traffic
+from registry.review.real_calls import list_effects
+from registry.review.traffic import load_traffic
 from tests.sdk.conftest import wait_until
 
 pytestmark = pytest.mark.long("sdks")

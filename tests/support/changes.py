@@ -28,7 +28,7 @@ PATHS_BY_GROUP = {
         "registry/delivery/**",
     ),
     "releases": (f"{ANY_LAYER}/{{delivery,gates,live}}/**", "registry/formats/dialects/**"),
-    "review": (f"{ANY_LAYER}/{{change_sets,comparisons,review}}/**", "registry/formats/evidence/**"),
+    "review": (f"{ANY_LAYER}/{{change_sets,comparisons,review}}/**", "registry/review/evidence_files/**"),
     "refusals": ("registry/{services,access,dead_letters}/**",),
     "sweeps": (
         "{bench,console/forms,console/lists,registry/design,registry/search,registry/importers}/**",

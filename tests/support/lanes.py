@@ -69,7 +69,7 @@ QUICK_FOLDERS = (
     "tests/registry/dead_letters/redrives/",
     "tests/registry/delivery/",
     "tests/registry/services/live/",
-    "tests/registry/services/review/",
+    "tests/registry/review/",
     "tests/releasing/",
     # Calculations, which cost little because they need no database.
     "tests/registry/design/",

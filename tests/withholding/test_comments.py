@@ -6,9 +6,9 @@ import zipfile
 import pytest
 from model_bakery import baker
 
-from registry.formats.evidence import check
 from registry.models import CommentVersion, Thread, Webhook
-from registry.services.review import comment_versions, proposals, threads
+from registry.review import comment_versions, proposals, threads
+from registry.review.evidence_files import check
 from registry.support.errors import Conflict
 from tests.console.browsing import form, sign_in, text
 from tests.withholding.traces import MARK, find_tables, read_answer

@@ -10,6 +10,7 @@ from registry.monitoring import synthetic_checks
 from registry.monitoring.alerting import connections
 from registry.monitoring.observations import name_rules, servers
 from registry.monitoring.server_access import Access
+from registry.review import approvals
 from registry.services.accounts import machines, people
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.authoring import corrections, house_rules, integrations, labels
@@ -17,7 +18,6 @@ from registry.services.catalog import custom_fields
 from registry.services.importing import followed_sources, sheet_imports
 from registry.services.importing.description_updates import Selection
 from registry.services.notifications import webhooks
-from registry.services.review import approvals
 from registry.services.set_up import organisation
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed

@@ -5,9 +5,9 @@ from django.utils import timezone
 
 from registry.access import withholding
 from registry.models import Person, SignOff, System, Withholding
+from registry.review import reviews
 from registry.services.authoring import attachments, integrations
 from registry.services.catalog import entries
-from registry.services.review import reviews
 from registry.support.errors import Conflict, Invalid
 from tests.access import company
 from tests.change_sets import steps

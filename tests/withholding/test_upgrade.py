@@ -15,7 +15,7 @@ pytestmark = pytest.mark.long("released")
 PASTE = f"""
 from registry.models import Person
 from registry.services.authoring import integrations, revisions
-from registry.services.review import threads
+from registry.review import threads
 ann = Person.objects.get(username="ann")
 draft = integrations.create(name="Accident", slug="accident", by=ann).current
 for purpose in ("Use {KEY[:14]} here", "Use {KEY} here", "x " * 90 + "{KEY}", "Removed"):

@@ -19,12 +19,12 @@ from registry.access.withholding import mask_column
 from registry.design.change_sets.summaries import Summary
 from registry.design.record import documents
 from registry.design.withheld_text import WithheldText
-from registry.formats.evidence import check
 from registry.models import ChangeSet, Environment, Event, Integration, OutboxMessage, Review, System, Withholding
+from registry.review import submitting, threads
+from registry.review.evidence_files import check
 from registry.services import outbox
 from registry.services.accounts import tokens
 from registry.services.authoring import attachments, descriptions, lifecycle, rechecks, revisions, uploads
-from registry.services.review import submitting, threads
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data, states

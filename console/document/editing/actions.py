@@ -28,9 +28,9 @@ from registry.document.inputs.edits import TypedText
 from registry.document.nodes import Node
 from registry.document.pasted import UnreadableText, json_bodies
 from registry.models import Team
+from registry.review.traffic import load_traffic
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.traffic import load_traffic
 from registry.support.errors import Conflict
 from registry.support.names import derive_slug
 from registry.telemetry.differences import TIMEOUTS

@@ -9,8 +9,8 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_ms
 from registry.models.monitoring.days import BUCKET_LIMITS
-from registry.services.real_calls import pair_contracts
-from registry.services.traffic import Traffic
+from registry.review.real_calls import pair_contracts
+from registry.review.traffic import Traffic
 from registry.telemetry.counted_calls import CountedCalls, add_buckets
 from registry.telemetry.differences import TIMEOUTS
 from registry.telemetry.summary import Buckets

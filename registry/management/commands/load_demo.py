@@ -23,10 +23,10 @@ from registry.demo.traffic import load_past_traffic
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, OutboxMessage, Person, System, Team
 from registry.monitoring.promises import storing
+from registry.review import reviews, submitting
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.services.catalog import entries
-from registry.services.review import reviews, submitting
 from registry.services.set_up import organisation
 
 CATALOG_AGE, WRITING_TIME, LIFECYCLE_AGE = timedelta(days=95), timedelta(hours=20), timedelta(days=17)

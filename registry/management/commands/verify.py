@@ -8,8 +8,8 @@ from django.core.management.base import CommandError, CommandParser
 from registry.design.quantities.plurals import format_count
 from registry.management.base import RegistryCommand
 from registry.models import Release, Review
-from registry.services.review import verification
-from registry.services.review.verification import Check, Verification
+from registry.review import verification
+from registry.review.verification import Check, Verification
 
 
 class Command(RegistryCommand):

@@ -22,7 +22,7 @@ from tests import sample_data, states
 from tests.drafts import save_section
 from tests.registry.design.compatibility.sample_apis import describe_call
 from tests.registry.importers.samples import PAYMENTS, edit_payments
-from tests.registry.services.review import signing_steps
+from tests.registry.review import signing_steps
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 FILE = Path("integrations/orders-to-payments.yaml")

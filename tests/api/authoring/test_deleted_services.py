@@ -45,7 +45,7 @@ def sync(integration, ann, client):
 @pytest.fixture
 def approve(ann, sign, monkeypatch):
     # The findings of an imported contract are not the subject here.
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     return lambda: states.approve(submit(Integration.objects.get().current, ann), sign)
 
 

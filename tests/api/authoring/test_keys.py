@@ -12,8 +12,8 @@ from registry.design.record.findings import InvalidRecord
 from registry.design.rules import check
 from registry.importers.reading import archives
 from registry.models import Integration, Review
+from registry.review import reviews
 from registry.services.authoring import attachments, readiness, revisions
-from registry.services.review import reviews
 from tests import sample_data
 from tests.change_sets.steps import submit_alone
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
@@ -146,7 +146,7 @@ def test_lint_finds_the_key_of_each_issuer_in_a_description(draft, ann, client_f
 @pytest.mark.parametrize("way", ["console", "api", "utf-16", "archive"])
 def test_a_key_in_a_description_needs_a_justification(draft, ann, client_for, monkeypatch, way):
     # The errors of an imported contract are not the subject here.
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     key = make_keys()[9]
     content = describe_api(key)
     if way == "console":
@@ -174,7 +174,7 @@ def test_a_key_in_a_description_needs_a_justification(draft, ann, client_for, mo
 
 @pytest.mark.long("authoring")
 def test_only_a_new_or_changed_description_is_asked_about(draft, ann, sign, client_for, monkeypatch):
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     client, keys = client_for(ann), make_keys()
     sync(client, describe_api(keys[0]))
     review = submit_alone(load_newest(), ann)

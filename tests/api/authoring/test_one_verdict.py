@@ -50,7 +50,7 @@ def post(client, command, request):
 @pytest.mark.parametrize("pair", list(list_cases()))
 def test_plan_sync_and_review_agree(pair, integration, ann, sign, client_for, monkeypatch):
     # The findings of an imported contract are not the subject here.
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     client, expected = client_for(ann), VERDICTS[pair["breaking"]]
     parties = integration.current.document["parties"]
     post(client, "apply", build_request(pair["old"], pair["filename"], parties))

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from registry.models import Integration, Organisation, Person, Review, Revision, System
+from registry.review import reviews
 from registry.services.authoring import integrations, labels, revisions
-from registry.services.review import reviews
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.queries import QueryLimit

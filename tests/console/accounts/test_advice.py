@@ -8,15 +8,15 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import AuthenticatorApp, Environment, Event, Person, RecoveryCode, ScheduledRelease, SignOff, Token
+from registry.review import reviews
 from registry.services import obstacles
 from registry.services.accounts import people, tokens
-from registry.services.review import reviews
 from registry.support import signing
 from tests import sample_data
 from tests.console.accounts.steps import generate_app_code
 from tests.console.browsing import edit, sign_in, text
 from tests.drafts import save_section
-from tests.registry.services.review.delegating import delegate
+from tests.registry.review.delegating import delegate
 
 PAGE_MARK = {"csrfmiddlewaretoken": "of one page"}
 

@@ -6,8 +6,8 @@ from django.test import Client
 from django.urls import reverse
 
 from registry.models import Integration, Person, Revision
+from registry.review import reviews, submitting
 from registry.services.authoring import revisions
-from registry.services.review import reviews, submitting
 from tests import sample_data
 from tests.states import shared_fixture
 

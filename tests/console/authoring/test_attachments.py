@@ -4,8 +4,8 @@ import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.design import attached_files
-from registry.formats.evidence import check
 from registry.models import AttachedFile, Integration, Membership, Review
+from registry.review.evidence_files import check
 from registry.services.authoring import attachments, integrations
 from registry.support import signing
 from tests import sample_data, states
@@ -16,7 +16,7 @@ from tests.console.browsing import markup, sign_in, text
 from tests.drafts import save_section
 from tests.registry.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.importers.documents.sample_documents import AGREEMENT, build_word
-from tests.registry.services.review.bundles import rewrite_checksums, unpack_bundle
+from tests.registry.review.bundles import rewrite_checksums, unpack_bundle
 
 PAGE = "/integrations/orders-to-payments/"
 NOTE = {"title": "Scope", "section": "overview", "text": "Refunds are **excluded**. ![Flow](flow.png)"}

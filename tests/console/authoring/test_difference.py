@@ -6,8 +6,8 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, Review, Revision
+from registry.review import reviews, submitting
 from registry.services.authoring import integrations, revisions
-from registry.services.review import reviews, submitting
 from tests import sample_data
 from tests.console.browsing import text
 from tests.console.document.blocks import parse, read_text

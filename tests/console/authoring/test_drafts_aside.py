@@ -24,6 +24,7 @@ from registry.models import (
     Team,
     to_version,
 )
+from registry.review import pending, reviews, submitting, threads
 from registry.services.authoring import (
     attachments,
     corrections,
@@ -34,7 +35,6 @@ from registry.services.authoring import (
     uploads,
 )
 from registry.services.notifications import review_links
-from registry.services.review import pending, reviews, submitting, threads
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import form, sign_in, text

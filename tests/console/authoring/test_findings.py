@@ -10,8 +10,8 @@ from django.urls import reverse
 from console.authoring import rule_guides
 from registry.design.rules import CROSS_RULES, RULES
 from registry.models import Integration, Person, Review
+from registry.review import submitting
 from registry.services.authoring import integrations, lifecycle, surveys
-from registry.services.review import submitting
 from tests import sample_data
 from tests.console.browsing import markup, text
 from tests.console.marks import read_rows

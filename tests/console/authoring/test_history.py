@@ -5,9 +5,9 @@ from django.test import Client
 
 from console.authoring import timeline
 from registry.models import Environment, Integration, Person, Review, Revision
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
-from registry.services.review import submitting
 from tests import sample_data
 from tests.console.authoring.samples import Signs
 from tests.console.authoring.samples import second as second

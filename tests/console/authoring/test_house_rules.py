@@ -3,8 +3,8 @@
 import pytest
 
 from registry.models import Integration
+from registry.review import submitting
 from registry.services.authoring import house_rules, rechecks
-from registry.services.review import submitting
 from registry.support.errors import Invalid
 from tests.console.browsing import markup, text
 

@@ -9,8 +9,8 @@ from model_bakery import baker
 
 from registry.configuration import plans
 from registry.models import CustomField, Environment, Role, System, Team
+from registry.review import invitations
 from registry.services.accounts import tokens
-from registry.services.review import invitations
 from registry.support.errors import Invalid
 from tests.api.conftest import make_token_client
 from tests.console.browsing import edit, sign_in, text

@@ -4,7 +4,7 @@ import pytest
 
 from registry.document.blocks.listing import build_tree
 from registry.models import Comment, Thread
-from registry.services.review import reviews, submitting, threads
+from registry.review import reviews, submitting, threads
 from tests.console import browsing
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, SCRIPT, Window, load_revision, parse, read_text

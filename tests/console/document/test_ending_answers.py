@@ -4,9 +4,9 @@ import pytest
 from django.test import Client
 
 from registry.models import Revision
+from registry.review import proposals, submitting, threads
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from registry.services.review import proposals, submitting, threads
 from tests.console.browsing import form, sign_in
 from tests.console.document.blocks import load_revision
 

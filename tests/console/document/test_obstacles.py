@@ -7,7 +7,7 @@ from django.db import transaction
 
 from registry.design.skeletons import TEMPLATES
 from registry.models import Organisation
-from registry.services.review import obstacles
+from registry.review import obstacles
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start
 

@@ -7,8 +7,8 @@ import pytest
 
 from registry.design import rules
 from registry.models import Event
+from registry.review import submitting
 from registry.services.authoring import integrations, revisions
-from registry.services.review import submitting
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import (

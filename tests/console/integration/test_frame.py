@@ -12,7 +12,7 @@ from tests.console.integration.calling_service import OVERVIEW
 from tests.console.integration.calling_service import design_document as design_document
 from tests.console.integration.calling_service import service as service
 from tests.console.marks import read, select
-from tests.registry.services.review.signing_steps import submit
+from tests.registry.review.signing_steps import submit
 
 TRAFFIC: dict[str, dict[str, Any]] = {
     "none": {},

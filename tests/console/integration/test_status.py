@@ -5,7 +5,7 @@ from django.utils.html import strip_tags
 
 from tests import sample_data
 from tests.console.browsing import markup, sign_in
-from tests.registry.services.review.signing_steps import submit
+from tests.registry.review.signing_steps import submit
 
 
 @pytest.mark.long("monitoring")

@@ -3,9 +3,9 @@
 import pytest
 
 from registry.models import Notice, Person
+from registry.review import pending, reviews, threads
 from registry.services.authoring import revisions
 from registry.services.notifications import mentions
-from registry.services.review import pending, reviews, threads
 from tests import sample_data
 from tests.console.browsing import markup, sign_in
 from tests.console.review.rounds import REVIEW, submit_again

@@ -3,9 +3,9 @@
 import json
 
 from registry.models import Integration, Release
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.live import releases
-from registry.services.review import submitting
 
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW, SIGN = f"{BASE}/submit/", f"{BASE}/review/", f"{BASE}/review/sign/approver/"

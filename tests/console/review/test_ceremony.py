@@ -8,7 +8,7 @@ from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import edit, form, sign_in, text
-from tests.registry.services.review.rewording import build_record_with_warnings, reword, save
+from tests.registry.review.rewording import build_record_with_warnings, reword, save
 
 SUBMIT = "/integrations/orders-to-payments/submit/"
 REVIEW = "/integrations/orders-to-payments/review/"

@@ -7,9 +7,9 @@ from django.utils import timezone
 
 from registry.design.record import documents
 from registry.models import Membership
+from registry.review import submitting
 from registry.services.accounts import delegations
 from registry.services.authoring import revisions
-from registry.services.review import submitting
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import parse, read_text
 

@@ -13,7 +13,7 @@ from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, markup, sign_in, text
 from tests.console.review.rounds import REVIEW
-from tests.registry.services.review.signing_steps import submit
+from tests.registry.review.signing_steps import submit
 
 INVITE = f"{REVIEW}invite/"
 NEWCOMER = {"name": "Nia North", "email": "nia@example.com"}

@@ -6,8 +6,8 @@ import pytest
 from django.db.models import F
 
 from registry.models import Event, Notice, Nudge, Person, Review
+from registry.review import reviews
 from registry.services.authoring import integrations
-from registry.services.review import reviews
 from tests import sample_data
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text

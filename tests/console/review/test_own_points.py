@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Review, Thread
-from registry.services.review import pending, threads
+from registry.review import pending, threads
 from tests.console.browsing import form, sign_in, text
 from tests.console.review.rounds import REVIEW
 

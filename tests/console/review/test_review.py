@@ -10,8 +10,8 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, Release, Review, Revision, SignOff
+from registry.review import reviews, submitting, threads
 from registry.services.authoring import integrations, revisions
-from registry.services.review import reviews, submitting, threads
 from tests import drafts, sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit

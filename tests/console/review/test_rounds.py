@@ -4,8 +4,8 @@ import pytest
 
 from registry.importers import Folder
 from registry.models import Revision
+from registry.review import reviews
 from registry.services.importing import description_updates
-from registry.services.review import reviews
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import Window, parse, read_text
 from tests.console.review.rounds import REVIEW, submit_again

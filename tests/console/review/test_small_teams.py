@@ -10,13 +10,13 @@ import pytest
 from django.core.management import call_command
 
 from registry.models import Event, Membership, Review, SignOff, Team
+from registry.review import reviews
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from registry.services.review import reviews
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
-from tests.registry.services.review.signing_steps import submit
+from tests.registry.review.signing_steps import submit
 
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW = f"{BASE}/submit/", f"{BASE}/review/"

@@ -8,7 +8,7 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, Release, Review
-from registry.services.review import evidence
+from registry.review import evidence
 from tests.console.browsing import markup
 from tests.queries import QueryLimit
 

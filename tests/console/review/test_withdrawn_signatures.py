@@ -7,17 +7,17 @@ import zipfile
 import pytest
 
 from registry.access import permissions
-from registry.formats.evidence.check import BundleCheck
 from registry.models import FIVE_ROLES, Notice, Person, Review, Role, SignOff, System, Team
 from registry.models.review.reviews import MEANINGS
+from registry.review import evidence, reviews, verification
+from registry.review.evidence_files.check import BundleCheck
 from registry.services import coverage
-from registry.services.review import evidence, reviews, verification
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.review.rounds import REVIEW, submit_again
-from tests.registry.services.review.signing_steps import submit
+from tests.registry.review.signing_steps import submit
 
 WITHDRAW = f"{REVIEW}withdraw-signature/"
 

@@ -3,9 +3,9 @@
 import pytest
 
 from registry.delivery.reports import WholeCalls
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.live.instances import Counters
-from registry.services.review import submitting
 from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG, send_report
 

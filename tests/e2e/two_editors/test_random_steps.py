@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from registry.design.record import documents
+from registry.review import threads
 from registry.services.audit import integrity
 from registry.services.authoring import draft_history, integrations
-from registry.services.review import threads
 from tests import sample_data
 from tests.e2e.conftest import WatchedContext, give_session
 from tests.e2e.two_editors.model import Deletion, Input, Insertion, Model, Paragraph, build_document, read_values

@@ -102,8 +102,8 @@ class Sampler(threading.Thread):
 
 def seed_registry(topics: Sequence[str] = (TOPIC,)) -> None:
     """Create users, and an approved design whose topics allow redrives."""
+    from registry.review import submitting
     from registry.services.authoring import integrations, revisions
-    from registry.services.review import submitting
     from tests import sample_data
 
     people = {name: sample_data.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}

@@ -3,9 +3,9 @@
 from dataclasses import dataclass
 
 from registry.models import Environment, Integration, Release
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.live import releases
-from registry.services.review import submitting
 from tests import sample_data
 
 SLUG = "orders-to-payments"

@@ -3,8 +3,8 @@
 from model_bakery import baker
 
 from registry.models import System, Team
+from registry.review import submitting
 from registry.services.authoring import integrations
-from registry.services.review import submitting
 from tests import states
 from tests.monitoring.traffic.recording import ALWAYS_HEALTHY, EDGES, GRPC_PROVIDERS
 

@@ -17,10 +17,10 @@ from registry.inbox import announcing
 from registry.inbox.action_rows import TaskKind
 from registry.inbox.tasks import load_tasks
 from registry.models import DeadLetter, DeadLetterSource, Notice, OutboxMessage, Person, Role
+from registry.review import invitations, reminders
+from registry.review.invitations import Position
 from registry.services.accounts import delegations, passwords
 from registry.services.authoring import lifecycle
-from registry.services.review import invitations, reminders
-from registry.services.review.invitations import Position
 from tests import letters, sample_data
 from tests.awkward.visitor import parse_page
 from tests.change_sets import steps

@@ -10,9 +10,9 @@ from model_bakery import baker
 
 from registry import models
 from registry.change_sets import previews
+from registry.review import reviews, threads
 from registry.services.authoring import corrections, revisions
 from registry.services.catalog import entries, removal
-from registry.services.review import reviews, threads
 from tests.drafts import save_section
 
 FOREIGN_KEYS = """

@@ -9,10 +9,10 @@ from django.utils import timezone
 
 from registry.models import Environment, Integration, Person, SyntheticCheck
 from registry.monitoring import synthetic_runs
+from registry.review import submitting
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.review import submitting
 from tests.api.conftest import make_token_client
 
 API = "/api/v1/integrations/orders-to-payments"

@@ -8,7 +8,7 @@ from django.core.management import CommandError, call_command
 from django.test import Client
 
 from registry.models import Release, Review, SignOff
-from registry.services.review import verification
+from registry.review import verification
 from registry.support import signing
 
 NEW = "5a" * 32

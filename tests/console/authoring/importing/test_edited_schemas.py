@@ -43,7 +43,7 @@ def edit(pointer, value, *, by):
 def browser(integration, ann, sign, monkeypatch):
     """Ann's browser. The approved version has an edited schema, and a draft is open."""
     # The findings of an imported contract are not the subject here.
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     browser = sign_in(ann)
     import_schema(browser, FIRST)
     edit(SCHEMA, json.dumps(EDITED), by=ann)

@@ -7,8 +7,8 @@ import pytest
 from django.test import Client
 
 from registry.models import Integration, Person, Revision, Team
+from registry.review import submitting
 from registry.services.authoring import revisions
-from registry.services.review import submitting
 from tests import sample_data
 from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, choose_environment, resubmit, upload_file
 from tests.console.browsing import text

@@ -12,7 +12,7 @@ from django.urls import reverse
 
 from registry.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
-from registry.services.review import submitting
+from registry.review import submitting
 from tests import sample_data
 from tests.api.authoring.import_bodies import BODIES
 from tests.console.authoring.importing.imported import get_current_draft

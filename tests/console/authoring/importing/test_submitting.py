@@ -8,8 +8,8 @@ import pytest
 
 from registry.design.record import addresses, documents
 from registry.models import Description, Integration, Review
+from registry.review import submitting
 from registry.services.authoring import descriptions, revisions, verdicts
-from registry.services.review import submitting
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, insert_usual
 from tests.registry.importers.corpus import LARGE_API, sample

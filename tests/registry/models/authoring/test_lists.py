@@ -10,8 +10,8 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.models import Contribution, Event, Integration, Page, Person, inbox, paginate
+from registry.review import submitting
 from registry.services.authoring import integrations
-from registry.services.review import submitting
 from registry.support.errors import Invalid
 from tests import sample_data
 from tests.drafts import save_section

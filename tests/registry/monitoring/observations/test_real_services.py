@@ -15,9 +15,9 @@ from registry.dead_letters.connecting import connections, topic_settings
 from registry.design.record import documents
 from registry.models import Integration, Measurement, Observation, ObservedDay, TelemetryServer
 from registry.monitoring.observations import comparing, drafts
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.review import submitting
 from server.launching.ports import find_free_port
 from tests import letters, states, telemetry
 from tests.console.browsing import edit, sign_in

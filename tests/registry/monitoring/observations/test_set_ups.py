@@ -15,8 +15,8 @@ from registry.monitoring.gates import release_checks, retirement_checks
 from registry.monitoring.gates.checks import is_possible
 from registry.monitoring.observations import adopting, comparing, drafts, name_rules, past
 from registry.monitoring.rendering.prometheus_rules import render_prometheus_rules
+from registry.review import submitting
 from registry.services.authoring import revisions
-from registry.services.review import submitting
 from registry.telemetry.summary import Summary
 from tests import sample_data, states, telemetry
 from tests.console.browsing import sign_in, text

@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from registry.review import submitting
 from registry.services.authoring import revisions
-from registry.services.review import submitting
 
 MONEY: dict[str, Any] = {"type": "object", "required": ["cents"], "properties": {"cents": {"type": "integer"}}}
 API: dict[str, Any] = {

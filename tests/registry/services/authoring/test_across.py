@@ -11,9 +11,9 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding
 from registry.design.rules import Owner, collect_facts
 from registry.models import Environment, IndexedContract, Integration, Person, Review, Revision, SurveyFinding
+from registry.review import submitting
 from registry.services.authoring import across, integrations, lifecycle, revisions, surveys
 from registry.services.authoring import across as landscapes
-from registry.services.review import submitting
 from tests import sample_data as sample
 from tests.drafts import save_section
 from tests.queries import QueryLimit

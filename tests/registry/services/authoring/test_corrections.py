@@ -6,8 +6,8 @@ import pytest
 from django.core.management import call_command
 
 from registry.models import AttachedFile, Comment, Event, Integration, Notice, Release, Review, Revision, SignOff
+from registry.review import reviews, threads
 from registry.services.authoring import attachments, corrections, descriptions, integrations, revisions, uploads
-from registry.services.review import reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import states
 from tests.console.browsing import edit, form, sign_in, text

@@ -6,8 +6,8 @@ import pytest
 from django.db import connection
 
 from registry.models import IndexedFinding, Notice
+from registry.review import submitting
 from registry.services.authoring import rechecks, revisions
-from registry.services.review import submitting
 
 MIGRATION = import_module("registry.migrations.0093_check_keyless_writes")
 

@@ -33,10 +33,10 @@ from registry.models import (
     SignOff,
     Thread,
 )
+from registry.review import reviews, submitting, threads
 from registry.services.accounts import delegations
 from registry.services.audit import integrity
 from registry.services.authoring import integrations, revisions
-from registry.services.review import reviews, submitting, threads
 from registry.support.errors import DomainError
 from tests import sample_data
 from tests.drafts import save_section

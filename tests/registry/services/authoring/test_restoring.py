@@ -9,8 +9,8 @@ import pytest
 from registry.design.record import upgrades
 from registry.design.record.upgrades import FORMAT
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version, find_version
+from registry.review import reviews, submitting
 from registry.services.authoring import lifecycle, revisions
-from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import sample_data
 from tests.states import shared_fixture

@@ -19,8 +19,8 @@ from registry.models import (
     Revision,
     SearchEntry,
 )
+from registry.review import reviews, submitting
 from registry.services.authoring import integrations, lifecycle, revisions
-from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import sample_data
 from tests.drafts import save_section

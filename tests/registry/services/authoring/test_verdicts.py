@@ -20,9 +20,9 @@ from registry.design.record import documents
 from registry.document.reading.field_descriptions import render_descriptions
 from registry.importers import Folder
 from registry.models import Description, Event, Integration, Notice, Organisation, Review, Revision
+from registry.review import approvals, evidence, reviews, verification
 from registry.services.authoring import consumers, integrations, readiness, revisions, verdicts
 from registry.services.importing import description_updates
-from registry.services.review import approvals, evidence, reviews, verification
 from tests import sample_data, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing
@@ -60,7 +60,7 @@ def judge_sync(integration, ann, sign, monkeypatch):
 
     def judge(old, new, **options):
         # The findings of an imported contract are not the subject here.
-        monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+        monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
         states.approve(submit(sync(old, ann, **options), ann), sign)
         return readiness.assess(sync(new, ann, **options)).verdict
 

@@ -6,12 +6,12 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Override, ScheduledRelease
+from registry.review import submitting
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.live import overrides, releases, safeguard, schedules
 from registry.services.live.instances import Refusal
 from registry.services.live.plans.loading import load_state
-from registry.services.review import submitting
 from tests import letters, sample_data, states
 from tests.registry.services.live import safeguarded
 from tests.registry.services.live.live_steps import PATCH, approve_next, check_release

@@ -10,9 +10,9 @@ from django.utils import timezone
 
 from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Notice, OutboxMessage, Person, Release, Revision
+from registry.review import submitting
 from registry.services.authoring import revisions
 from registry.services.live import releases
-from registry.services.review import submitting
 from registry.support import signing
 from registry.support.errors import NotAllowed
 from tests import sample_data

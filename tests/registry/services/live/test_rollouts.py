@@ -12,13 +12,13 @@ from django.utils import timezone
 from api.live import shapes
 from registry.delivery.rollouts import hash_instance_name
 from registry.models import Event, Instance, Notice, Person, Rollout, System
+from registry.review import submitting
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import Counters, IntegrationReport, Refusal
-from registry.services.review import submitting
 from registry.support.errors import Conflict
 from tests import database
 from tests.api.conftest import make_token_client

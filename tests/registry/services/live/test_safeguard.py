@@ -9,9 +9,9 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.models import Alert, Environment, Event, Integration, Notice, Person, Release, TrafficMinute
+from registry.review import submitting
 from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
-from registry.services.review import submitting
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.drafts import save_section

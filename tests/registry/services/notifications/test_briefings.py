@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Notice, Revision
-from registry.services.review import comment_versions, pending, reviews, threads
+from registry.review import comment_versions, pending, reviews, threads
 from registry.services.withholding import acts
 from registry.support.errors import Invalid
 from tests.change_sets import steps

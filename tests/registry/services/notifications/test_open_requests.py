@@ -4,14 +4,14 @@ import pytest
 
 from registry.inbox import announcing
 from registry.models import Event, Notice, OutboxMessage
+from registry.review import reminders, reviews, submitting
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.notifications import override_notices
-from registry.services.review import reminders, reviews, submitting
 from tests import sample_data
 from tests.change_sets.steps import deliver_mails
 from tests.monitoring.alerting import versions
-from tests.registry.services.review.signing_steps import submit
+from tests.registry.review.signing_steps import submit
 
 pytestmark = pytest.mark.long("authoring")
 

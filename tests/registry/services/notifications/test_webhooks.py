@@ -17,11 +17,11 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
+from registry.review import reviews
 from registry.services.audit import chat_messages, events, webhook_queue
 from registry.services.background import back_off
 from registry.services.notifications import deliveries, webhooks
 from registry.services.operations import delivery_problems
-from registry.services.review import reviews
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import background, states

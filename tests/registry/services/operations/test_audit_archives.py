@@ -8,11 +8,11 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.db import IntegrityError, transaction
 
-from registry.formats.evidence.check import BundleCheck
 from registry.models import ChainCheckpoint, Event, Review
+from registry.review import evidence
+from registry.review.evidence_files.check import BundleCheck
 from registry.services.audit import events, integrity
 from registry.services.operations import audit_archives
-from registry.services.review import evidence
 
 
 @pytest.mark.long("authoring")

@@ -4,9 +4,9 @@ import io
 import zipfile
 from pathlib import Path
 
-from registry.formats.evidence import check
 from registry.models import Review
-from registry.services.review import evidence
+from registry.review import evidence
+from registry.review.evidence_files import check
 
 
 def unpack_bundle(review: Review, into: Path) -> Path:

@@ -8,10 +8,10 @@ from django.core.cache import cache
 from django.utils import timezone
 
 from registry.models import Event, Membership, Notice, OutboxMessage, Person, Review
+from registry.review import reminders, reviews
 from registry.services.accounts import delegations
 from registry.services.catalog import entries as catalogs
 from registry.services.notifications import notices, review_notices
-from registry.services.review import reminders, reviews
 from tests import sample_data
 
 

@@ -22,13 +22,13 @@ from registry.models import (
     Revision,
     SignOff,
 )
+from registry.review import approvals, reviews, submitting
 from registry.services.accounts import delegations, people
-from registry.services.review import approvals, reviews, submitting
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.drafts import save_section
-from tests.registry.services.review.delegating import delegate
+from tests.registry.review.delegating import delegate
 
 Sign = Callable[..., None]
 LIGHT = {"author": 1, "platform": 1, "approver": 1}

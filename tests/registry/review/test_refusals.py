@@ -6,13 +6,13 @@ import yaml
 from registry.access import permissions
 from registry.design.record import documents
 from registry.models import ApprovalRule, Membership, Role, SignOff
+from registry.review import applying, approvals, invitations, obstacles, quick_changes, reviews
 from registry.services.importing.record_plans import PlanRequest
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import applying, approvals, invitations, obstacles, quick_changes, reviews
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import sample_data
-from tests.registry.services.review.delegating import delegate
-from tests.registry.services.review.signing_steps import sign_as, submit
+from tests.registry.review.delegating import delegate
+from tests.registry.review.signing_steps import sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
 FILE = "orders-to-payments.yaml"

@@ -18,8 +18,8 @@ from registry.models import (
     SignOff,
     Thread,
 )
+from registry.review import pending, proposals, reviews, threads
 from registry.services.authoring import integrations
-from registry.services.review import pending, proposals, reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.states import shared_fixture

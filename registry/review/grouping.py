@@ -16,11 +16,12 @@ from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import DesignRecord
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, Revision
-from registry.services import real_calls, signers
+from registry.review import real_calls
+from registry.review.traffic import Traffic, load_traffic
+from registry.services import signers
 from registry.services.audit import events
 from registry.services.authoring import descriptions, verdicts
 from registry.services.notifications import change_set_notices, sign_requests
-from registry.services.traffic import Traffic, load_traffic
 from registry.services.validation import clean_line, mask_and_advise
 
 BATCH_SIZE = 50

@@ -6,7 +6,7 @@ from model_bakery import baker
 
 from registry.design.record import documents
 from registry.models import Comment, CommentVersion, PendingComment, Revision, Thread
-from registry.services.review import comment_versions, pending, proposals, threads
+from registry.review import comment_versions, pending, proposals, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.drafts import save_section
 

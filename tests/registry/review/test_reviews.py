@@ -20,9 +20,9 @@ from registry.models import (
     SignOff,
     find_version,
 )
+from registry.review import proposals, reviews, submitting, threads
 from registry.services.accounts import attempts, passwords
 from registry.services.authoring import lifecycle, revisions
-from registry.services.review import proposals, reviews, submitting, threads
 from registry.support import signing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
 from tests import sample_data

@@ -5,16 +5,16 @@ from django.test import Client
 
 from registry.dead_letters import second_person
 from registry.models import Integration, Membership, Notice, Review, Role, System, Team
+from registry.review import approvals
 from registry.services import requirements
 from registry.services.accounts import machines
 from registry.services.accounts.people import Access
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.review import approvals
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data
 from tests.drafts import save_section
-from tests.registry.services.review.signing_steps import ALL_FIVE, CONSUMER, PROVIDER, find_waiting, sign_as, submit
+from tests.registry.review.signing_steps import ALL_FIVE, CONSUMER, PROVIDER, find_waiting, sign_as, submit
 
 TREASURY = {"role": "provider", "system": "ledger", "team": "treasury", "contact": "treasury@example.com"}
 REVIEW_PAGE = "/integrations/orders-to-payments/review/"
@@ -147,7 +147,7 @@ def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, si
 @pytest.mark.slow
 def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(draft, ann, sign, catalog, monkeypatch):
     # A critical record needs many more fields, which are not the subject here.
-    monkeypatch.setattr("registry.services.review.obstacles.refuse_obstacles", lambda record, findings: None)
+    monkeypatch.setattr("registry.review.obstacles.refuse_obstacles", lambda record, findings: None)
     sign(submit(ann, overview=draft.document["overview"] | {"criticality": "critical"}))
     lowered = revisions.start_draft(Integration.objects.get(), by=ann)
     revisions.save(lowered, sample_data.build_document(), by=ann, if_match=lowered.etag)

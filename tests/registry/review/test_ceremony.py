@@ -9,14 +9,14 @@ from django.utils import timezone
 from registry.configuration.resources import RESOURCES
 from registry.design.record.findings import Severity
 from registry.models import Description, Event, Integration, Organisation, Release
+from registry.review import applying, approvals, reviews, submitting
 from registry.services.authoring import labels, revisions
 from registry.services.importing import record_plans
-from registry.services.review import applying, approvals, reviews, submitting
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data
-from tests.registry.services.review.rewording import build_record_with_warnings, build_rest_record, reword, save
-from tests.registry.services.review.signing_steps import ALL_FIVE, sign_as, submit
+from tests.registry.review.rewording import build_record_with_warnings, build_rest_record, reword, save
+from tests.registry.review.signing_steps import ALL_FIVE, sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
 

@@ -17,13 +17,13 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.formats.evidence import check
 from registry.models import Integration, Person, Release, Review, SignOff
+from registry.review import evidence, reviews, verification
+from registry.review.evidence_files import check
 from registry.services.accounts import delegations
 from registry.services.authoring import exports
-from registry.services.review import evidence, reviews, verification
 from registry.support import signing
-from tests.registry.services.review.bundles import rewrite_checksums, unpack_bundle
+from tests.registry.review.bundles import rewrite_checksums, unpack_bundle
 
 Break = Callable[[str], None]
 

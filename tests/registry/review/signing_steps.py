@@ -2,8 +2,8 @@
 
 from registry.access import permissions
 from registry.models import FIVE_ROLES, Integration, Review
+from registry.review import reviews, submitting
 from registry.services.authoring import revisions
-from registry.services.review import reviews, submitting
 from tests import sample_data
 
 ALL_FIVE: dict[str, int] = dict.fromkeys(FIVE_ROLES, 1)

@@ -7,26 +7,19 @@ from django.db import IntegrityError, transaction
 
 from registry.design.record.findings import Severity
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
+from registry.review import approvals, reviews, verification
 from registry.services import coverage
 from registry.services.accounts import machines
 from registry.services.accounts.people import Access
 from registry.services.authoring import labels, revisions
 from registry.services.catalog import entries
-from registry.services.review import approvals, reviews, verification
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.drafts import save_section
-from tests.registry.services.review.signing_steps import (
-    ALL_FIVE,
-    CONSUMER,
-    PROVIDER,
-    find_waiting,
-    sign_as,
-    submit,
-)
+from tests.registry.review.signing_steps import ALL_FIVE, CONSUMER, PROVIDER, find_waiting, sign_as, submit
 
 TWO = {"author": 1, "approver": 1}
 TEAMLESS_PROVIDER = {name: text for name, text in PROVIDER.items() if name != "team"}

@@ -2,7 +2,7 @@
 
 from registry.design.skeletons import find_template
 from registry.services.authoring import revisions
-from tests.registry.services.review.signing_steps import CONSUMER, PROVIDER
+from tests.registry.review.signing_steps import CONSUMER, PROVIDER
 
 
 def reword(integration):

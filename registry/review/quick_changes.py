@@ -8,10 +8,10 @@ from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Person, Review, Revision, Role
+from registry.review import reviews, submitting
 from registry.services import locks, requirements
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import putting_aside, revisions
-from registry.services.review import reviews, submitting
 from registry.support.errors import Conflict
 
 

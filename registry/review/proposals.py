@@ -10,8 +10,8 @@ from registry.design.record.field_names import spell_path
 from registry.design.record.findings import InvalidRecord
 from registry.design.writing import deriving, safe_to_repeat
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
+from registry.review import pending, reviews, threads
 from registry.services.authoring.revisions import parse, replace
-from registry.services.review import pending, reviews, threads
 from registry.support.errors import Conflict, Invalid
 
 

@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Iterator
 
 from registry.models import Event, Person
+from registry.review import comment_versions
 from registry.services.audit import letter_reasons
-from registry.services.review import comment_versions
 
 
 def prepare(log: Iterable[Event], reader: Person) -> Iterator[Event]:

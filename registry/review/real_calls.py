@@ -7,7 +7,7 @@ from registry.design.diff import Consequence
 from registry.design.diff.matching import match
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
-from registry.services.traffic import Traffic
+from registry.review.traffic import Traffic
 from registry.telemetry.call_effects import Change, Loss, ShorterTimeout, list_changes
 from registry.telemetry.counted_calls import CountedCalls
 

@@ -23,9 +23,9 @@ from registry.models import (
     OutboxMessage,
     Person,
 )
+from registry.review import threads
 from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject
-from registry.services.review import threads
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.page_paths import build_path
