@@ -14,7 +14,7 @@ import django
 
 from bench.imports import prepare
 from bench.servers import run_servers
-from tests.console.authoring.importing import wiki_pages
+from tests.console.importing import wiki_pages
 
 FEW, MANY, ROUNDS, MAX_RATIO = 10, 100, 5, 12
 
@@ -46,8 +46,8 @@ def measure(numbers: range) -> float:
     from django.core.files.uploadedfile import SimpleUploadedFile
     from django.test import Client
 
+    from registry.importing import runs
     from registry.models import ImportRun, Integration, Person
-    from registry.services.importing import runs
 
     client = Client(headers={"host": "127.0.0.1"})
     client.force_login(Person.objects.get(username="bench"))

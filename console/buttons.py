@@ -11,7 +11,6 @@ from http import HTTPStatus
 from django.http import HttpResponseBase, QueryDict
 
 from console.authoring import labels, yaml_editor
-from console.authoring.importing import imports, many_documents, sheets
 from console.dead_letters import (
     brokers,
     conventions,
@@ -25,6 +24,7 @@ from console.dead_letters import (
     retry_dialog,
 )
 from console.error_pages import render_error
+from console.importing import imports, many_documents, sheets
 from console.live import overrides, releases, rollouts
 from console.requests import PageRequest, View
 from console.review import quick_change, review, submit, threads

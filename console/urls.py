@@ -28,7 +28,6 @@ from console.authoring import (
     descriptions,
     difference,
     drafts_aside,
-    followed_sources,
     history,
     integrations,
     lifecycle,
@@ -38,7 +37,6 @@ from console.authoring import (
     presence,
     rules,
 )
-from console.authoring.importing import imports, run_page, sheets
 from console.catalog import (
     custom_fields,
     downtime,
@@ -83,6 +81,7 @@ from console.document.editing import form_views, prose_views, script_views
 from console.document.editing import history as draft_history
 from console.exporting import exports
 from console.file_deliveries import file_excuses
+from console.importing import followed_sources, imports, run_page, sheets
 from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports

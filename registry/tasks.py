@@ -20,6 +20,8 @@ from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import sending
 from registry.document.sheet_editor import load_editor
 from registry.file_deliveries import settling
+from registry.importing import followed_sources
+from registry.importing import runs as import_runs
 from registry.inbox import announcing as inbox_announcing
 from registry.monitoring import alerts, call_results, pact_broker, sampling, scenario_results, synthetic_runs
 from registry.monitoring.alerting import alertmanager_reading, rule_reading
@@ -31,8 +33,6 @@ from registry.services import obstacles, outbox
 from registry.services.accounts import delegations
 from registry.services.authoring import attachments, lifecycle, rechecks, review_dates, surveys, uploads
 from registry.services.background import back_off, heartbeats, queues, turns
-from registry.services.importing import followed_sources
-from registry.services.importing import runs as import_runs
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up

@@ -7,10 +7,10 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import connections, consumer_lag, depths
 from registry.dead_letters.redrives import sending
 from registry.document.sheet_editor import load_editor
+from registry.importing import runs
 from registry.models import ImportRun
 from registry.monitoring import pact_broker
 from registry.services.background import heartbeats
-from registry.services.importing import runs
 from registry.services.notifications import deliveries
 from tests import states
 

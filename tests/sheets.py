@@ -2,7 +2,7 @@
 
 from registry.document.sheet_editor import SheetEditor, load_editor
 from registry.importers import sheets
-from registry.services.importing import sheet_imports
+from registry.importing import sheet_imports
 
 SOURCE_CALLS = {"caller": "source"}
 

@@ -7,9 +7,10 @@ from rest_framework.response import Response
 
 from api import query_params
 from api.auth import get_person
-from api.authoring import imports, shapes
+from api.authoring import shapes
 from api.endpoints import Endpoint, build_json_response, get_revision
 from api.exporting.exports import ExportedFile, FormatFromPath
+from api.importing import imports
 from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from registry.design.attached_files import DOWNLOAD
 from registry.services.authoring import attachments

@@ -11,18 +11,18 @@ from rest_framework.request import Request
 
 from api import query_params
 from api.auth import get_person
-from api.authoring import imports
 from api.authoring.record_responses import NOT_COMPARED, list_rewordings, serialize_effects
 from api.authoring.shapes import Effect
 from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
 from api.exporting.exports import FormatFromPath
+from api.importing import imports
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
 from registry.importers import Folder
+from registry.importing import description_updates
 from registry.models import Description, Revision
 from registry.services.authoring import consumers, descriptions, uploads, verdicts
-from registry.services.importing import description_updates
 
 BOOLEANS = ("true", "false")
 VERSION = query_parameter("version", "A version such as 1.0, `draft` or `in-force`. Default: the newest")

@@ -28,7 +28,7 @@ from itertools import batched, combinations
 from django.contrib.auth.models import Group
 from registry.document.sheet_editor import load_editor
 from registry.models import Person
-from registry.services.importing import sheet_imports
+from registry.importing import sheet_imports
 Person.objects.get(username="ivy").groups.add(Group.objects.get(name="architects"))
 ivy, rows = Person.objects.get(username="ivy"), []
 for first in range(0, {count} // 2, 5):

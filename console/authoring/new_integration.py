@@ -12,12 +12,12 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import first_answers, imports, many_documents, sheets
 from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextListField
 from console.forms.common import add_form_errors
 from console.forms.form_pages import FormData
 from console.forms.uploads import has_upload
+from console.importing import first_answers, imports, many_documents, sheets
 from console.requests import PageRequest
 from registry import importers
 from registry.access import permissions
@@ -27,10 +27,10 @@ from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
+from registry.importing import matching
 from registry.models import Integration, Organisation, Person, ReviewMode, System, Team, Upload
 from registry.models.checks import SLUG
 from registry.services.authoring import labels, providers, starting
-from registry.services.importing import matching
 from registry.support.errors import Invalid
 
 MAX_TO_COPY = 200

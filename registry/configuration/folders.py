@@ -12,10 +12,10 @@ from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.importers.reading.folders import get_stem
 from registry.importers.record_files import read_record
+from registry.importing import record_plans
 from registry.models import Integration, Person
 from registry.review import applying
 from registry.services.audit import events
-from registry.services.importing import record_plans
 from registry.support.errors import Conflict, Invalid
 
 

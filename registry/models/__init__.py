@@ -9,7 +9,6 @@ from .authoring.descriptions import Description, FollowedSource, ReferenceEntry
 from .authoring.draft_edits import DraftEdit
 from .authoring.drafts_aside import DescriptionAside, DraftAside
 from .authoring.house_rules import HouseRule
-from .authoring.import_runs import ImportRun, SheetChoices
 from .authoring.index import IndexedContract, IndexedEvent, IndexedFinding, IndexedParty, IndexedSystem, IndexedTopic
 from .authoring.integrations import ME, NOBODY, Integration
 from .authoring.lists import ListPreference, SavedView
@@ -41,6 +40,7 @@ from .dead_letters.reasons import LetterReason
 from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
 from .file_deliveries import FileDelivery, FileExcuse, FileFeed, FileRun
+from .importing import ImportRun, SheetChoices
 from .live.instances import Instance, InstanceReport, SharedLimit
 from .live.overrides import Override
 from .live.promotions import PendingPromotion

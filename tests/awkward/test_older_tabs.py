@@ -15,6 +15,8 @@ from django.urls import reverse
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.importing import followed_sources
+from registry.importing.description_updates import Selection
 from registry.models import (
     Alertmanager,
     Comment,
@@ -32,8 +34,6 @@ from registry.review import approvals
 from registry.services.accounts import tokens
 from registry.services.authoring import lifecycle, lists
 from registry.services.catalog import custom_fields
-from registry.services.importing import followed_sources
-from registry.services.importing.description_updates import Selection
 from registry.services.notifications import webhooks
 from server.places import PROJECT
 from tests.access import company

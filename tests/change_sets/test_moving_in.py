@@ -7,8 +7,8 @@ from registry.models import Integration, SignOff
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.change_sets import steps
-from tests.console.authoring.importing import wiki_pages
 from tests.console.browsing import form, text
+from tests.console.importing import wiki_pages
 from tests.console.visitors import Visitor
 
 pytestmark = [pytest.mark.slow, pytest.mark.django_db]

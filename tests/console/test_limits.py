@@ -20,9 +20,9 @@ LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 """The names of limits on lists. The excluded endings limit a text, or the suggestions of a free-text field."""
 EXCEPTIONS = {
     "registry/document/comparing/change_effects.py MAX_UNDONE": "an effect that isn't traced gets a row of its own",
-    "console/authoring/importing/answer_forms.py MAX_TICKS": "more than a record takes, so such an import is refused",
-    "console/authoring/importing/sheets.py MAX_SAMPLES": "examples of how a column was read",
-    "console/authoring/importing/sheets.py MAX_UNREAD_CELLS": "the template counts all, and says so",
+    "console/importing/answer_forms.py MAX_TICKS": "more than a record takes, so such an import is refused",
+    "console/importing/sheets.py MAX_SAMPLES": "examples of how a column was read",
+    "console/importing/sheets.py MAX_UNREAD_CELLS": "the template counts all, and says so",
     "console/catalog/unmatched_calls.py MAX_COMPARED": "the names that a typo is compared with",
     "console/dead_letters/queue_page.py MAX_COMPARED": "a sample that decides which values are called typical",
     "console/dead_letters/queue_rows.py MAX_DETAILS": "the summary in a row, which leads to the whole message",

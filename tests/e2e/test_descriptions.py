@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.console.authoring.importing.imported import LIMITED
+from tests.console.importing.imported import LIMITED
 from tests.registry.importers.descriptions.proto_samples import SHOP
 from tests.registry.importers.samples import PAYMENTS, SHEET
 

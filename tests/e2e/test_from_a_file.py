@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from registry.models import Organisation
-from tests.console.authoring.importing.imported import get_current_draft
+from tests.console.importing.imported import get_current_draft
 from tests.e2e.conftest import NARROW
 from tests.e2e.writing import Author
 from tests.registry.importers.corpus import LARGE_API, PUBLIC, SAMPLES_DIR, if_public, sample

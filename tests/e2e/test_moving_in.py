@@ -7,7 +7,7 @@ from registry.models import Integration
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.background import finish_imports
-from tests.console.authoring.importing import wiki_pages
+from tests.console.importing import wiki_pages
 from tests.e2e.conftest import give_session
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser"), pytest.mark.django_db(transaction=True)]

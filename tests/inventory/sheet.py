@@ -5,10 +5,10 @@ import random
 from dataclasses import dataclass
 
 from registry.document.sheet_editor import load_editor
+from registry.importing import sheet_imports
 from registry.models import Integration
 from registry.review import submitting
 from registry.services.authoring import revisions
-from registry.services.importing import sheet_imports
 from tests import sample_data
 
 SYSTEMS = [f"app-{letter}" for letter in "abcdefghijkl"]

@@ -7,8 +7,8 @@ from bs4 import BeautifulSoup
 
 from registry.importers.reading import archives
 from registry.models import Integration
-from tests.console.authoring.importing.document_table import press, upload
 from tests.console.browsing import sign_in, text
+from tests.console.importing.document_table import press, upload
 from tests.inventory.sheet import import_rows, load_documents
 
 pytestmark = [pytest.mark.usefixtures("catalog"), pytest.mark.long("importing")]

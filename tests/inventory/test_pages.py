@@ -10,9 +10,9 @@ from registry.models import AccessPolicy, Integration, Upload
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from tests import sample_data
-from tests.console.authoring.importing import sheet_previews
-from tests.console.authoring.importing.document_table import press, upload
 from tests.console.browsing import form, sign_in, text
+from tests.console.importing import sheet_previews
+from tests.console.importing.document_table import press, upload
 from tests.inventory.sheet import Row, import_rows, import_sheet, load_documents, submit
 
 pytestmark = pytest.mark.usefixtures("catalog")

@@ -17,9 +17,9 @@ PATHS_BY_GROUP = {
     "dead_letters": (f"{ANY_LAYER}/dead_letters/**", "registry/dead_letters/brokers/**"),
     "document": (f"{ANY_LAYER}/document/**", "registry/formats/{exporters,pasted}/**"),
     "importing": (
-        "registry/services/importing/**",
+        "registry/importing/**",
         "registry/importers/**",
-        "registry/outgoing/remote_files/**",
+        "registry/importing/remote_files/**",
         f"{ANY_LAYER}/authoring/**",
     ),
     "monitoring": (

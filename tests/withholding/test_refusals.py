@@ -5,6 +5,8 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.importing import followed_sources, sheet_imports
+from registry.importing.description_updates import Selection
 from registry.models import System, Withholding
 from registry.monitoring import synthetic_checks
 from registry.monitoring.alerting import connections
@@ -15,8 +17,6 @@ from registry.services.accounts import machines, people
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.authoring import corrections, house_rules, integrations, labels
 from registry.services.catalog import custom_fields
-from registry.services.importing import followed_sources, sheet_imports
-from registry.services.importing.description_updates import Selection
 from registry.services.notifications import webhooks
 from registry.services.set_up import organisation
 from registry.services.withholding import acts

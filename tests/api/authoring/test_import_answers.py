@@ -9,9 +9,9 @@ from urllib.parse import urlencode
 import pytest
 
 from registry.design.record import documents
-from tests.console.authoring.importing.imported import LIMITED, get_current_draft
-from tests.console.authoring.importing.previews import resubmit, upload_file
 from tests.console.browsing import sign_in
+from tests.console.importing.imported import LIMITED, get_current_draft
+from tests.console.importing.previews import resubmit, upload_file
 from tests.console.marks import select
 from tests.registry.importers.corpus import read_sample
 

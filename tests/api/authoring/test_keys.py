@@ -16,8 +16,8 @@ from registry.review import reviews
 from registry.services.authoring import attachments, readiness, revisions
 from tests import sample_data
 from tests.change_sets.steps import submit_alone
-from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import sign_in, text
+from tests.console.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.record_fields import list_cases
 
 SLUG = "orders-to-payments"

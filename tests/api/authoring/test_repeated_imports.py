@@ -12,9 +12,9 @@ from registry.importers.reading import archives
 from registry.models import Description
 from registry.services.authoring import revisions
 from tests import sample_data
-from tests.console.authoring.importing.imported import get_current_draft
-from tests.console.authoring.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.browsing import sign_in
+from tests.console.importing.imported import get_current_draft
+from tests.console.importing.previews import IMPORT_INTO_DRAFT, resubmit, upload_file
 from tests.console.marks import select
 from tests.registry.importers.keyless_writes import KEY, PAYOUTS
 from tests.registry.importers.keyless_writes import describe as describe_writes

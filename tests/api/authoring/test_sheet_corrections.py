@@ -3,7 +3,7 @@ import itertools
 import pytest
 
 from registry.services.authoring import revisions
-from tests.console.authoring.importing.imported import load_draft, load_roles
+from tests.console.importing.imported import load_draft, load_roles
 from tests.sheets import SOURCE_CALLS, plan_sheet, save_sheet
 
 API = "/api/v1/import/landscape?apply=true&answer=caller=source"

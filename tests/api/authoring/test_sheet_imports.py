@@ -8,9 +8,9 @@ from django.db import transaction
 from django.test import Client
 
 from registry.models import Integration, Revision, System, Team
-from tests.console.authoring.importing.imported import load_draft, load_roles
 from tests.console.browsing import read_fragment_form
 from tests.console.document.blocks import parse
+from tests.console.importing.imported import load_draft, load_roles
 from tests.registry.importers.samples import CATALOG, SHEET
 
 POLICY = "field:contracts.0.policy"

@@ -10,9 +10,9 @@ from registry.services.authoring import attachments, integrations
 from registry.support import signing
 from tests import sample_data, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
-from tests.console.authoring.importing.imported import get_current_draft
-from tests.console.authoring.importing.previews import resubmit, upload_file
 from tests.console.browsing import markup, sign_in, text
+from tests.console.importing.imported import get_current_draft
+from tests.console.importing.previews import resubmit, upload_file
 from tests.drafts import save_section
 from tests.registry.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.importers.documents.sample_documents import AGREEMENT, build_word

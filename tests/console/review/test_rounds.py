@@ -3,9 +3,9 @@
 import pytest
 
 from registry.importers import Folder
+from registry.importing import description_updates
 from registry.models import Revision
 from registry.review import reviews
-from registry.services.importing import description_updates
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import Window, parse, read_text
 from tests.console.review.rounds import REVIEW, submit_again

@@ -15,7 +15,7 @@ OTHER_LISTS = {
     "registry/design/record/protocols.py": "the table",
     "registry/design/skeletons/__init__.py": "the contracts of a new record",
     "console/authoring/new_integration.py": "kinds of records",
-    "registry/services/importing/matching.py": "words in the names of systems",
+    "registry/importing/matching.py": "words in the names of systems",
 }
 _COMPARISON = re.compile(r"""protocol [!=]= ["'](\w+)["']""")
 

@@ -4,10 +4,10 @@ import pytest
 from django.db import IntegrityError
 from django.utils import timezone
 
+from registry.importing import followed_sources
+from registry.importing.description_updates import Selection
 from registry.models import Description, Event, FollowedSource, Integration, Notice, Revision
 from registry.services.authoring import descriptions, readiness
-from registry.services.importing import followed_sources
-from registry.services.importing.description_updates import Selection
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data, states
 from tests.registry.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments

@@ -9,6 +9,7 @@ from registry import exporting
 from registry.design import attached_files
 from registry.design.rules import house
 from registry.document import downloads
+from registry.importing import record_plans
 from registry.models import AttachedFile, DraftEdit, HouseRule, SavedView, Version
 from registry.services.authoring import (
     attachments,
@@ -21,7 +22,6 @@ from registry.services.authoring import (
     revisions,
     starting,
 )
-from registry.services.importing import record_plans
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import sample_data
 from tests.change_sets.sample_changes import FEW_RETRIES, get_contract, reword

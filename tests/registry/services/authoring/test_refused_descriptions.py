@@ -6,10 +6,10 @@ import pytest
 from cryptography.fernet import Fernet
 
 from registry.importers import Folder
+from registry.importing import description_updates, followed_sources, planned_descriptions
+from registry.importing.description_updates import Selection
 from registry.models import FollowedSource, Integration
 from registry.services.authoring import descriptions, lifecycle, revisions
-from registry.services.importing import description_updates, followed_sources, planned_descriptions
-from registry.services.importing.description_updates import Selection
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.registry.importers.samples import build_zip

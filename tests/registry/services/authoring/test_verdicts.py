@@ -19,10 +19,10 @@ from registry.design.diff import judge_records, sources
 from registry.design.record import documents
 from registry.document.reading.field_descriptions import render_descriptions
 from registry.importers import Folder
+from registry.importing import description_updates
 from registry.models import Description, Event, Integration, Notice, Organisation, Review, Revision
 from registry.review import approvals, evidence, reviews, verification
 from registry.services.authoring import consumers, integrations, readiness, revisions, verdicts
-from registry.services.importing import description_updates
 from tests import sample_data, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing

@@ -1,0 +1,1 @@
+"""Imports, followed URLs, and the plan for a folder of files."""
