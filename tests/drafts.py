@@ -2,9 +2,9 @@
 
 from typing import Any
 
+from registry.authoring import revisions
 from registry.design.record import documents
 from registry.models import Person, Revision
-from registry.services.authoring import revisions
 
 
 def save_section(draft: Revision, section: str, content: Any, *, by: Person, if_match: str) -> Revision:

@@ -9,6 +9,7 @@ from typing import Any
 from django.db.models import F
 from django.utils import timezone
 
+from registry.authoring import integrations
 from registry.dead_letters import ledger
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import leases, message_store
@@ -29,7 +30,6 @@ from registry.models import (
     RedriveItem,
     RedriveJob,
 )
-from registry.services.authoring import integrations
 from registry.support import sealing
 from tests import sample_data
 

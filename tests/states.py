@@ -17,9 +17,9 @@ from django.conf import settings
 from django.core.management import call_command
 from redis import Redis
 
+from registry.authoring import integrations
 from registry.models import Integration, Person, Review, Revision
 from registry.review import submitting
-from registry.services.authoring import integrations
 from tests import database, sample_data
 
 Fixtures = dict[str, Any]

@@ -12,8 +12,8 @@ from api.endpoints import Endpoint, build_json_response, get_revision
 from api.exporting.exports import ExportedFile, FormatFromPath
 from api.importing import imports
 from api.openapi_decorators import FILE_BODY, describe, query_parameter
+from registry.authoring import attachments
 from registry.design.attached_files import DOWNLOAD
-from registry.services.authoring import attachments
 
 
 class AttachmentList(Endpoint):

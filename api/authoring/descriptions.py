@@ -19,10 +19,10 @@ from api.importing import imports
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
+from registry.authoring import consumers, descriptions, uploads, verdicts
 from registry.importers import Folder
 from registry.importing import description_updates
 from registry.models import Description, Revision
-from registry.services.authoring import consumers, descriptions, uploads, verdicts
 
 BOOLEANS = ("true", "false")
 VERSION = query_parameter("version", "A version such as 1.0, `draft` or `in-force`. Default: the newest")

@@ -9,11 +9,11 @@ from api.authoring import shapes as record_shapes
 from api.endpoints import build_integration_url
 from api.missing_roles import list_missing_roles
 from registry.access import scoping
+from registry.authoring import verdicts
 from registry.design.compatibility import Effect
 from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
-from registry.services.authoring import verdicts
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "project", "state", "type", "criticality", "purpose", "owner__username", "custom_fields"),

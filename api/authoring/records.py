@@ -30,11 +30,11 @@ from api.endpoints import (
 )
 from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, describe, query_parameter
 from registry.access import permissions
+from registry.authoring import corrections, integrations, labels, revisions, value_changes, verdicts
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
 from registry.models import Revision, find_version, paginate
 from registry.review import submitting
-from registry.services.authoring import corrections, integrations, labels, revisions, value_changes, verdicts
 from registry.support import released_api
 from registry.support.errors import Conflict
 

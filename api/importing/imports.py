@@ -11,6 +11,7 @@ from api.authoring import shapes
 from api.endpoints import Endpoint
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.problems import ApiError
+from registry.authoring import starting, unknown_fields, uploads
 from registry.design.attached_files import compute_digest
 from registry.design.definitions.files import find_codec
 from registry.design.record import documents
@@ -22,7 +23,6 @@ from registry.importers.reading import encodings
 from registry.importing import matching, open_questions, plans
 from registry.importing.answers import Answers
 from registry.models import Upload
-from registry.services.authoring import starting, unknown_fields, uploads
 from registry.support.errors import Invalid
 from registry.support.names import derive_slug
 

@@ -15,11 +15,11 @@ from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry.access import permissions
+from registry.authoring import verdicts
 from registry.configuration import folders
 from registry.configuration import plans as configuration_plans
 from registry.importing import planned_descriptions, record_plans
 from registry.models import to_version
-from registry.services.authoring import verdicts
 
 MAX_FILES = 500
 MAX_DESCRIPTIONS = 20

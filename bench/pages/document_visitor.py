@@ -13,8 +13,8 @@ from django.db import connection
 from django.test import Client
 
 from bench.pages.processor_time import make_clock
+from registry.authoring import integrations
 from registry.models import Integration, Person
-from registry.services.authoring import integrations
 
 SCRIPT = {"HX-Request": "true"}
 

@@ -19,6 +19,7 @@ from django.db import connection, transaction
 from django.db.models import Model
 
 from bench.pages import records, tables
+from registry.authoring import indexing
 from registry.delivery.document import compile_settings
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Severity
@@ -44,7 +45,6 @@ from registry.models import (
 )
 from registry.search import pieces, words
 from registry.services import search_entries
-from registry.services.authoring import indexing
 
 BATCH = 500
 START = datetime(2026, 1, 5, 9, tzinfo=UTC)

@@ -14,8 +14,8 @@ from psycopg import sql
 
 from bench import machine
 from bench.pages import load, measure, records, report, visits
+from registry.authoring import surveys
 from registry.models import Integration, Survey
-from registry.services.authoring import surveys
 from server.progress import step
 
 SIZES = """

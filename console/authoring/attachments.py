@@ -11,8 +11,8 @@ from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
 from console.forms.uploads import read_files
 from console.requests import PageRequest
+from registry.authoring import attachments, revisions, uploads
 from registry.design.attached_files import SVG
-from registry.services.authoring import attachments, revisions, uploads
 from registry.support.errors import Invalid
 
 INERT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:"

@@ -14,10 +14,10 @@ from console.forms.form_pages import FormData, Link
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import corrections
 from registry.design.quantities.plurals import join_words
 from registry.models import Integration
 from registry.services import locks
-from registry.services.authoring import corrections
 from registry.support.errors import Conflict
 
 

@@ -14,11 +14,11 @@ from console.current_user import get_user
 from console.integration import subject
 from console.requests import PageRequest
 from registry import importers
+from registry.authoring import consumers, descriptions, readiness, verdicts
 from registry.design.diff import compare
 from registry.design.diff.consequence import format_names
 from registry.design.record import documents
 from registry.models import Description, Revision, paginate
-from registry.services.authoring import consumers, descriptions, readiness, verdicts
 from registry.services.validation import truncate
 from registry.support.errors import Conflict
 

@@ -6,8 +6,8 @@ from console.comparisons.comparison_page import render_comparison
 from console.document.description_changes import list_description_changes
 from console.integration import subject
 from console.requests import PageRequest
+from registry.authoring import verdicts
 from registry.models import Version, to_version
-from registry.services.authoring import verdicts
 
 
 def difference(request: PageRequest, slug: str) -> HttpResponse:

@@ -16,9 +16,9 @@ from console.forms.form_pages import FormData, Link
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import putting_aside, taking_up
 from registry.design import merge
 from registry.models import DraftAside, Integration, Revision
-from registry.services.authoring import putting_aside, taking_up
 from registry.support.errors import Conflict
 
 

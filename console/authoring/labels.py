@@ -18,10 +18,10 @@ from console.forms.numbers import parse_number
 from console.lists.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions, scoping
+from registry.authoring import labels
+from registry.authoring.labels import MAX_AT_ONCE, BulkOutcome
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Tag
-from registry.services.authoring import labels
-from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
 from registry.support.errors import Invalid
 
 MAX_NAMES = 10

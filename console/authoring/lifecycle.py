@@ -17,11 +17,11 @@ from console.forms.form_pages import FormData
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import lifecycle, review_dates
 from registry.models import Integration
 from registry.models.authoring.integration_columns import select_links
 from registry.models.live_periods import is_live, select_environment_names
 from registry.services import locks
-from registry.services.authoring import lifecycle, review_dates
 from registry.services.live import retiring
 from registry.support.errors import Conflict, DomainError, Invalid
 

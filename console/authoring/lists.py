@@ -14,8 +14,8 @@ from console.forms.form_pages import FormData, Link
 from console.forms.numbers import parse_number
 from console.lists.listings import LISTINGS, Listing, ListQuery
 from console.requests import PageRequest
+from registry.authoring import lists
 from registry.models import ListPreference, SavedView
-from registry.services.authoring import lists
 from registry.support.errors import Conflict, Invalid
 
 

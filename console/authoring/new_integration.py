@@ -21,6 +21,7 @@ from console.importing import first_answers, imports, many_documents, sheets
 from console.requests import PageRequest
 from registry import importers
 from registry.access import permissions
+from registry.authoring import labels, providers, starting
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
 from registry.design.quantities.plurals import join_words
@@ -30,7 +31,6 @@ from registry.design.record.overview import Criticality
 from registry.importing import matching
 from registry.models import Integration, Organisation, Person, ReviewMode, System, Team, Upload
 from registry.models.checks import SLUG
-from registry.services.authoring import labels, providers, starting
 from registry.support.errors import Invalid
 
 MAX_TO_COPY = 200

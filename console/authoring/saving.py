@@ -4,12 +4,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from registry.authoring import revisions
 from registry.design.merge import MergeResult, Side, merge
 from registry.design.quantities.plurals import join_words
 from registry.design.record import documents
 from registry.document.sealing import seal, unseal
 from registry.models import Person, Revision
-from registry.services.authoring import revisions
 from registry.support.errors import Conflict, Stale
 
 MAX_MERGES = 5

@@ -8,6 +8,7 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import CharField, Exists, OuterRef, Q, Value
 from django.utils import timezone
 
+from registry.authoring.lifecycle import RECENT_USE_WINDOW
 from registry.models import (
     IndexedContract,
     IndexedSystem,
@@ -23,7 +24,6 @@ from registry.models import (
 from registry.models.map_rows import MapFilters
 from registry.models.monitoring import measurements
 from registry.models.sql import ExistsForRow, Sql
-from registry.services.authoring.lifecycle import RECENT_USE_WINDOW
 from registry.support.shortening import shorten
 
 MAX_LISTED = 100

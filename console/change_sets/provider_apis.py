@@ -10,9 +10,9 @@ from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import providers
 from registry.change_sets import proposing
 from registry.models import Person, System
-from registry.services.authoring import providers
 
 
 class ApiForm(ActionForm):

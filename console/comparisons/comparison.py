@@ -6,13 +6,13 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from console.document.screen_view import ScreenView
+from registry.authoring.verdicts import apply_own_rules
 from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
 from registry.design.record import DesignRecord, labels
 from registry.document.comparing.change_list import ListedChange, list_changes
 from registry.document.pictures import message_picture, policy_picture
 from registry.document.reading.assembling import draw_document
 from registry.review.real_calls import withhold_praise
-from registry.services.authoring.verdicts import apply_own_rules
 
 BySubject = list[tuple[str, list[Consequence]]]
 

@@ -7,12 +7,12 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from registry.access import withholding
+from registry.authoring import comparisons
 from registry.design.diff import Verdict
 from registry.document.changes import lines
 from registry.document.changes.alignment import Budget
 from registry.document.changes.html import LineBudget
 from registry.models import Description, Revision, Version
-from registry.services.authoring import comparisons
 
 MAX_FILE_BYTES = 3_000_000
 CACHE_SECONDS = 86_400

@@ -18,12 +18,12 @@ from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import scoping
+from registry.authoring import revisions
 from registry.document.block_form import BlockForm
 from registry.document.reading.assembling import draw_document
 from registry.exporting.html_page import build_page_css
 from registry.models import Integration, Review, Revision, SignOff, Version, to_version
 from registry.models.review.reviews import list_document_roles
-from registry.services.authoring import revisions
 
 
 class SectionForm(ActionForm):

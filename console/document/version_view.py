@@ -15,6 +15,7 @@ from console.integration import discussion
 from console.monitoring.charts import call_durations
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import revisions
 from registry.design.diff import Verdict
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Problem, Severity
@@ -31,7 +32,6 @@ from registry.monitoring.promises.listing import fold, list_visible
 from registry.monitoring.promises.promise import Promise
 from registry.review.obstacles import list_obstacles
 from registry.review.traffic import Traffic, load_traffic
-from registry.services.authoring import revisions
 from registry.services.live import effective_results
 from registry.telemetry.estimates import Estimate
 

@@ -11,11 +11,11 @@ from django.views.decorators.vary import vary_on_headers
 from console.integration import subject
 from console.requests import PageRequest
 from registry import exporting
+from registry.authoring.exports import build_cover
 from registry.document.downloads import build_download
 from registry.exporting.markdown import Cover
 from registry.models import Revision
 from registry.models.review.versions import to_version
-from registry.services.authoring.exports import build_cover
 
 
 @dataclass(frozen=True, slots=True)

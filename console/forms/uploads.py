@@ -7,10 +7,10 @@ from django.core.files.uploadhandler import FileUploadHandler, SkipFile, StopUpl
 from django.http.multipartparser import MultiPartParser
 
 from console.requests import PageRequest
+from registry.authoring import uploads
 from registry.design.record.findings import Problem
 from registry.importers import MAX_FILE_SIZE
 from registry.importers.reading import archives
-from registry.services.authoring import uploads
 from registry.support.errors import Invalid
 
 _EXCEEDED = "console.exceeded_upload_limit"

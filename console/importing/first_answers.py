@@ -4,9 +4,9 @@ from django.http import QueryDict
 
 from console.importing.answer_forms import read_answers
 from console.requests import PageRequest
+from registry.authoring import uploads
 from registry.importing.answers import Answers
 from registry.models import Upload
-from registry.services.authoring import uploads
 
 SESSION_KEY = "first_answers"
 

@@ -17,11 +17,11 @@ from console.forms.form_pages import FormData, Link
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import uploads
 from registry.importing import followed_sources
 from registry.importing.description_updates import Selection
 from registry.models import FollowedSource, Integration, Person
 from registry.services import locks
-from registry.services.authoring import uploads
 from registry.support.errors import DomainError, Invalid
 
 

@@ -23,6 +23,7 @@ from console.importing.answer_forms import changes_encoding, read_encoding
 from console.lists.listings import clean_param, format_keys
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import uploads
 from registry.design.merge import Conflict
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.writing.essentials import CHOICES, Essentials
@@ -39,7 +40,6 @@ from registry.importing.document_batches import ROLES, Batch, Outline
 from registry.importing.document_drafts import NEW
 from registry.importing.document_targets import Proposal, Target
 from registry.models import ImportRun, Integration, Person, System, Team
-from registry.services.authoring import uploads
 from registry.support.errors import DomainError, Invalid
 
 MAX_SUGGESTIONS = 500

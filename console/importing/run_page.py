@@ -11,9 +11,9 @@ from django.views.decorators.http import require_safe
 from console.current_user import get_user
 from console.importing import imports, many_documents, sheets
 from console.requests import PageRequest
+from registry.authoring import uploads
 from registry.importing import document_batches, runs, sheet_imports
 from registry.models import ImportRun
-from registry.services.authoring import uploads
 
 _OUTCOME_PAGES: dict[str, Callable[[PageRequest, ImportRun], HttpResponse]] = {
     document_batches.FORMAT: many_documents.show_outcome,

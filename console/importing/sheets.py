@@ -20,6 +20,7 @@ from console.importing.answer_forms import read_encoding
 from console.importing.imports import PasteForm, render_expired
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import uploads
 from registry.design.quantities.plurals import format_count
 from registry.document.sheet_editor import load_editor
 from registry.importers.sheets import SHEETS
@@ -37,7 +38,6 @@ from registry.importers.sheets.assignments import (
 )
 from registry.importing import document_batches, runs, sheet_imports, sheet_runs
 from registry.models import ImportRun, Person, Upload
-from registry.services.authoring import uploads
 from registry.support.errors import DomainError, Invalid
 
 CHOOSE_TEMPLATE = "console/importing/sheet.html"

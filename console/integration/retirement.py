@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 from operator import attrgetter
 
+from registry.authoring import lifecycle
 from registry.models import Event, Integration, Release
-from registry.services.authoring import lifecycle
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,13 +3,13 @@
 from dataclasses import dataclass, replace
 
 from console.comparisons.comparison import Comparison
+from registry.authoring.verdicts import judge_draft
 from registry.delivery.document import extract_served_part
 from registry.delivery.overrides import OverriddenRecord, apply_patch
 from registry.design.record import DesignRecord
 from registry.document.comparing.change_list import ListedChange, list_changes
 from registry.document.document_view import DocumentView
 from registry.models import Release, Revision
-from registry.services.authoring.verdicts import judge_draft
 from registry.services.live.plans.plan import Plan
 from registry.services.live.plans.state import (
     Action,

@@ -22,6 +22,7 @@ from console.lists.listings import clean_param
 from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import across, revisions
 from registry.delivery import repeated_writes
 from registry.delivery.override_fitting import follow_operations
 from registry.delivery.overrides import apply_patch, patch_design, to_design_patch
@@ -35,7 +36,6 @@ from registry.review import quick_changes, real_calls
 from registry.review.traffic import load_traffic
 from registry.services import coverage
 from registry.services.accounts.identities import Identity
-from registry.services.authoring import across, revisions
 from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
 from registry.services.signers import list_signers

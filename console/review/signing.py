@@ -18,6 +18,7 @@ from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
+from registry.authoring import consumers
 from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
 from registry.design.record.message_retries import list_new_order_sentences
@@ -25,7 +26,6 @@ from registry.models import Environment, Integration, PendingPromotion, Person, 
 from registry.review import real_calls, reviews
 from registry.review.traffic import load_traffic
 from registry.services.accounts.identities import Identity
-from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval
 from registry.services.live.plans.plan import StalePlan
 from registry.support.errors import Conflict, DomainError, NotAllowed

@@ -9,13 +9,13 @@ from console.document.version_view import DiscussedView
 from console.requests import PageRequest
 from console.review import opening, shown_findings
 from console.review.earlier_rounds import EarlierRound
+from registry.authoring import taking_up
 from registry.design.diff import Verdict
 from registry.document.comparing import change_list
 from registry.document.document_view import DocumentView
 from registry.document.pictures import message_picture, policy_picture
 from registry.document.reading.assembling import draw_document
 from registry.models import Review, Version, Visit
-from registry.services.authoring import taking_up
 from registry.services.live import own_urls
 
 

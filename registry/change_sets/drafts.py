@@ -4,6 +4,7 @@ from dataclasses import asdict
 from typing import Any
 
 from registry.access import permissions
+from registry.authoring import descriptions, revisions, verdicts
 from registry.change_sets import steps
 from registry.delivery import repeated_writes
 from registry.design.change_sets.edits import DoesNotFit
@@ -16,7 +17,6 @@ from registry.importers.text_settings import list_text_settings
 from registry.models import ChangeSetEntry, Integration, Person, Revision
 from registry.review import obstacles
 from registry.services import locks
-from registry.services.authoring import descriptions, revisions, verdicts
 from registry.services.validation import truncate
 from registry.support.errors import Conflict
 

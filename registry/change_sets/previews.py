@@ -9,6 +9,7 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.authoring import starting
 from registry.change_sets import drafts, reading, runs
 from registry.design.change_sets.edits import ASKED, Edit
 from registry.design.record import documents
@@ -18,7 +19,6 @@ from registry.review import reviews
 from registry.services.accounts import machines
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
-from registry.services.authoring import starting
 from registry.services.notifications import change_set_notices
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed

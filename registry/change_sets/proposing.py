@@ -4,11 +4,11 @@ from dataclasses import asdict
 from typing import Any
 
 from registry.access import permissions
+from registry.authoring import providers
 from registry.change_sets import starting
 from registry.design.change_sets.provided import Api, Use
 from registry.design.change_sets.stored import Recipe
 from registry.models import ChangeSet, Membership, Person, System
-from registry.services.authoring import providers
 from registry.services.validation import clean_line
 from registry.support.errors import Conflict, NotAllowed
 

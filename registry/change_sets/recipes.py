@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from registry.authoring import revisions
 from registry.design.change_sets import copying
 from registry.design.change_sets.apis import ApiTraits, find_operation_step, index_contracts
 from registry.design.change_sets.edits import ASKED, DoesNotFit, Edit
@@ -12,7 +13,6 @@ from registry.design.record.base import Part
 from registry.design.record.system_names import SystemNames
 from registry.models import Revision
 from registry.services import system_index
-from registry.services.authoring import revisions
 
 EVERY_CONTRACT = "contracts[*]"
 

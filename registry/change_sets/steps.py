@@ -5,6 +5,7 @@ from dataclasses import asdict
 from typing import Any
 
 from registry.access import permissions
+from registry.authoring import corrections, readiness, revisions, verdicts
 from registry.change_sets import recipes
 from registry.change_sets.effects import describe_forecast
 from registry.design.change_sets.edits import ASKED, DoesNotFit, Edit, apply_edits
@@ -15,7 +16,6 @@ from registry.design.record.findings import Finding, InvalidRecord, Severity
 from registry.models import ChangeSetEntry, Environment, Integration, Person, Release, Review, Revision, Role
 from registry.review import grouping, reviews, submitting
 from registry.services import locks, requirements, signers
-from registry.services.authoring import corrections, readiness, revisions, verdicts
 from registry.services.live import releases
 from registry.services.live.forecasts import forecast_approval
 from registry.support.errors import Conflict

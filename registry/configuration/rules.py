@@ -6,6 +6,7 @@ from django.db.models import QuerySet
 from pydantic import AfterValidator, Field
 
 from registry.access import permissions
+from registry.authoring import house_rules
 from registry.configuration.base import Entry, Fields, IdFacts, Names, Resource, Saved, list_of, one_of
 from registry.design.custom_values import KINDS
 from registry.design.record import SECTIONS
@@ -13,7 +14,6 @@ from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, CustomField, HouseRule, Person, Role
 from registry.review import approvals
-from registry.services.authoring import house_rules
 from registry.services.catalog import custom_fields
 
 Minimums = Annotated[

@@ -5,11 +5,11 @@ from itertools import count
 from typing import Any
 
 from registry.access import permissions
+from registry.authoring import integrations
 from registry.dead_letters.connecting import places
 from registry.dead_letters.content.masking import HIDDEN
 from registry.design.record.characters import describe_hidden
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person
-from registry.services.authoring import integrations
 from registry.services.validation import MAX_LINE_LENGTH
 from registry.support import names
 from registry.support.errors import Conflict

@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
+from registry.authoring.exports import build_cover
 from registry.design.record import DesignRecord
 from registry.exporting import CannotExport, Exporter, File
 from registry.exporting.printing.blocks import Block
 from registry.models import Version
-from registry.services.authoring.exports import build_cover
 from registry.support.errors import Conflict
 lazy from registry.document.printing.chapters import write_chapters
 

@@ -7,6 +7,7 @@ from django.db import transaction
 
 from registry import importers
 from registry.access import permissions
+from registry.authoring import comparisons, descriptions, revisions, starting, uploads
 from registry.design.attached_files import compute_digest
 from registry.design.diff import compare
 from registry.design.record import documents, pointers
@@ -15,7 +16,6 @@ from registry.importers import Folder, ImportOptions, ImportResult, Sides, event
 from registry.importing import description_matching, open_questions, operation_ticks
 from registry.models import Description, Integration, Person, Revision
 from registry.services import locks
-from registry.services.authoring import comparisons, descriptions, revisions, starting, uploads
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid
 

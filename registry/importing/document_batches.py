@@ -10,6 +10,7 @@ from django.core.cache import cache
 from django.db.models import QuerySet
 
 from registry.access import permissions, withholding
+from registry.authoring import uploads
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import essentials
@@ -20,7 +21,6 @@ from registry.importers.reading import archives
 from registry.importers.reading.folders import MainFile
 from registry.models import Event, Integration, Person, Upload
 from registry.models.audit import IMPORTED
-from registry.services.authoring import uploads
 from registry.services.catalog_names import find_slugs
 from registry.services.validation import truncate
 from registry.support.errors import Invalid

@@ -9,6 +9,7 @@ from django.db import transaction
 from django.db.models import Q
 
 from registry.access import permissions
+from registry.authoring import attachments, integrations, revisions, starting, uploads
 from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Problem
@@ -22,7 +23,6 @@ from registry.importing.document_batches import ROLES, Batch
 from registry.importing.document_proposals import RENAME
 from registry.models import Integration, Person, Upload
 from registry.services import locks
-from registry.services.authoring import attachments, integrations, revisions, starting, uploads
 from registry.services.validation import clean_line
 from registry.support.errors import DomainError, Invalid
 from registry.support.names import derive_slug

@@ -9,6 +9,7 @@ from typing import Any
 from django.db.models import QuerySet
 
 from registry.access import permissions
+from registry.authoring import revisions, starting
 from registry.design.merge import Conflict, Side
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Problem
@@ -19,7 +20,6 @@ from registry.importing import document_links, matching, plans
 from registry.importing.answers import Answers
 from registry.importing.document_batches import ROLES, Batch
 from registry.models import Integration, Person, Revision
-from registry.services.authoring import revisions, starting
 from registry.support.errors import Invalid
 
 NOTE_TITLE = "Original document: Values that fill no field"

@@ -5,12 +5,12 @@ import itertools
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from registry.authoring import starting
 from registry.design.record import DesignRecord, documents
 from registry.design.record.base import is_slug
 from registry.importers import ImportResult, Role, Sides
 from registry.importers.base import OPPOSITE
 from registry.models import System
-from registry.services.authoring import starting
 from registry.support import names
 
 ROLES: tuple[Role, ...] = ("consumer", "provider")

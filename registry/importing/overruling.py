@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from registry import importers
+from registry.authoring import starting
 from registry.design import skeletons
 from registry.design.quantities.plurals import join_words
 from registry.design.record import documents, labels, protocols
@@ -13,7 +14,6 @@ from registry.importers import ImportResult
 from registry.importers.base_urls import PlacedUrl
 from registry.importing import matching
 from registry.importing.answers import Answers
-from registry.services.authoring import starting
 from registry.support import names
 
 Values = dict[str, Any]

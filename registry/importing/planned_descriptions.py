@@ -4,11 +4,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from registry import importers
+from registry.authoring import descriptions, uploads
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Problem
 from registry.importing import description_updates
 from registry.models import Description, Person, Revision
-from registry.services.authoring import descriptions, uploads
 from registry.support.errors import Invalid
 
 ONLY_RECORDS = (

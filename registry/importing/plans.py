@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from registry import importers
+from registry.authoring import uploads
 from registry.design import diff
 from registry.design.merge import Conflict
 from registry.design.record import SECTIONS, DesignRecord, documents
@@ -20,7 +21,6 @@ from registry.importing import matching, operation_ticks, repeated_imports
 from registry.importing.answers import Answers
 from registry.importing.overruling import Overruling
 from registry.models import Environment, Revision, System, Team, Upload
-from registry.services.authoring import uploads
 from registry.support.errors import Invalid
 
 Values = dict[str, Any]

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 from registry import importers
+from registry.authoring import uploads
 from registry.importing import matching, operation_ticks, plans, repeated_imports
 from registry.importing.answers import Answers
 from registry.models import Revision, Upload
-from registry.services.authoring import uploads
 
 
 @uploads.convert_errors()

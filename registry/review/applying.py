@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from django.db import transaction
 
 from registry.access import permissions
+from registry.authoring import integrations, revisions, uploads
 from registry.design.attached_files import compute_digest
 from registry.design.record import documents
 from registry.design.record.findings import Problem
@@ -13,7 +14,6 @@ from registry.importing import file_bases, planned_descriptions, record_plans
 from registry.models import Integration, Person, Review, Revision
 from registry.review import grouping, obstacles, submitting
 from registry.services import locks
-from registry.services.authoring import integrations, revisions, uploads
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid
 

@@ -2,11 +2,11 @@
 
 from typing import Any
 
+from registry.authoring import providers
 from registry.design.change_sets.apis import find_operation_step, format_route, identify_route
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Deprecation
 from registry.models import AnnouncedDeprecation, IndexedParty, Integration, Person, Revision
-from registry.services.authoring import providers
 from registry.services.notifications import change_set_notices
 
 MAX_VERSIONS = 10_000

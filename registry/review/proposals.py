@@ -4,6 +4,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.authoring.revisions import parse, replace
 from registry.design import secret_text
 from registry.design.record import documents, pointers
 from registry.design.record.field_names import spell_path
@@ -11,7 +12,6 @@ from registry.design.record.findings import InvalidRecord
 from registry.design.writing import deriving, safe_to_repeat
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
 from registry.review import pending, reviews, threads
-from registry.services.authoring.revisions import parse, replace
 from registry.support.errors import Conflict, Invalid
 
 

@@ -8,6 +8,8 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
+from registry.authoring import descriptions, review_dates, revisions, verdicts
+from registry.authoring.revisions import format_subject
 from registry.design.diff import compare
 from registry.design.quantities.plurals import format_count
 from registry.design.record import SECTIONS, DesignRecord, documents
@@ -30,8 +32,6 @@ from registry.services import locks, obstacles, requirements
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
-from registry.services.authoring import descriptions, review_dates, revisions, verdicts
-from registry.services.authoring.revisions import format_subject
 from registry.services.live import checked_versions, effective_results, promotions
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.live.plans.plan import StalePlan

@@ -14,6 +14,7 @@ from django.urls import URLResolver, get_resolver
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.authoring import descriptions, putting_aside, revisions, uploads
 from registry.design.change_sets.summaries import Summary
 from registry.models import (
     Alert,
@@ -31,7 +32,6 @@ from registry.models import (
     Team,
     Thread,
 )
-from registry.services.authoring import descriptions, putting_aside, revisions, uploads
 from registry.services.live import overrides
 from registry.support.sdk_packages import list_packages
 from tests import database, letters, sample_data, states

@@ -9,10 +9,10 @@ from django.db.models import Count
 
 from registry.access import scoping
 from registry.access.scoping import findings, tables
+from registry.authoring import integrations, labels
 from registry.design.record.findings import Finding, RelatedPlace, Severity
 from registry.models import Integration, Membership, Notice, Person, Revision
 from registry.review import threads
-from registry.services.authoring import integrations, labels
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SCRIPT, OpenBlock, PlainForm

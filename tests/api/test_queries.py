@@ -5,7 +5,7 @@ from urllib.parse import urlencode
 import pytest
 from django.utils import timezone
 
-from registry.services.authoring import integrations, labels
+from registry.authoring import integrations, labels
 
 LIST = "/api/v1/integrations"
 INTEGRATION = f"{LIST}/orders-to-payments"

@@ -7,10 +7,10 @@ import pytest
 from model_bakery import baker
 
 from registry import importers
+from registry.authoring import integrations
 from registry.document.offers import find_offer
 from registry.document.pickers import Names
 from registry.models import Integration, System
-from registry.services.authoring import integrations
 from tests import letters, sample_data
 from tests.console.browsing import form, markup, sign_in, text
 from tests.console.document.blocks import Window, load_root

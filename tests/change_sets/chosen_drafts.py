@@ -1,6 +1,6 @@
 """Creates drafts, and chooses them in the list."""
 
-from registry.services.authoring import integrations
+from registry.authoring import integrations
 from tests import sample_data
 from tests.console.browsing import sign_in
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import yaml
 
-from registry.services.authoring import integrations
+from registry.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from tests import sample_data

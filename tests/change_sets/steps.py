@@ -6,11 +6,11 @@ from datetime import timedelta
 from django.core import mail
 from django.db.models import F
 
+from registry.authoring import integrations, revisions
 from registry.change_sets import runs, starting
 from registry.models import ChangeSet, ChangeSetRun, Integration, OutboxMessage
 from registry.review import submitting
 from registry.services import outbox
-from registry.services.authoring import integrations, revisions
 from tests import sample_data
 from tests.console.browsing import form, markup, sign_in
 

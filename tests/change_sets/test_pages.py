@@ -3,6 +3,7 @@
 import pytest
 from model_bakery.utils import seq
 
+from registry.authoring import revisions
 from registry.change_sets import starting
 from registry.models import (
     ChangeSet,
@@ -18,7 +19,6 @@ from registry.models import (
 )
 from registry.review import reviews
 from registry.services import obstacles
-from registry.services.authoring import revisions
 from registry.services.background import acting
 from registry.services.catalog import entries
 from registry.services.live import overrides

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from registry.authoring import providers, revisions
 from registry.models import Environment, Integration, Membership, Notice, Person, Review, System, Team
-from registry.services.authoring import providers, revisions
 from registry.services.catalog import entries
 from tests import sample_data, states
 from tests.change_sets import steps

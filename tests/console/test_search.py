@@ -8,9 +8,9 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.authoring import integrations, labels
 from registry.demo import files
 from registry.models import Integration, Person, Release, SearchEntry
-from registry.services.authoring import integrations, labels
 from tests.console.browsing import markup, text
 
 pytestmark = pytest.mark.quick

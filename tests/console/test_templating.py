@@ -6,9 +6,9 @@ import pytest
 from django.template.loader import render_to_string
 from django.test import Client
 
+from registry.authoring import integrations
 from registry.document.text.visible_html import reveal_invisible
 from registry.models import Integration, Person, Revision
-from registry.services.authoring import integrations
 from registry.support.errors import Invalid
 
 pytestmark = pytest.mark.quick

@@ -8,8 +8,8 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page
 from pytest_django.live_server_helper import LiveServer
 
+from registry.authoring import integrations
 from registry.models import Integration, Revision
-from registry.services.authoring import integrations
 from tests import sample_data
 from tests.e2e.conftest import WatchedContext, give_session
 

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from registry.services.authoring import revisions
+from registry.authoring import revisions
 from tests.console.document.blocks import load_revision
 from tests.e2e import editor_page
 from tests.e2e.editor_page import DESIGN, load_document

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, Revision
-from registry.services.authoring import revisions
 from tests.console.authoring.samples import PROTO, SCHEMA
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import NARROW

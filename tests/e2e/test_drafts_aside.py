@@ -5,8 +5,8 @@ from copy import deepcopy
 import pytest
 from playwright.sync_api import expect
 
+from registry.authoring import revisions
 from registry.models import Review
-from registry.services.authoring import revisions
 from tests.e2e.conftest import give_session
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, BrowserContext, expect
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, Revision
 from registry.review import reviews, submitting
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
+from registry.authoring import integrations
 from registry.models import Integration, Person
-from registry.services.authoring import integrations
 from tests.console.catalog.sample_records import PLACED, build_event, build_record, build_topic
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
+from registry.authoring import integrations, surveys
 from registry.models import Integration, Person
-from registry.services.authoring import integrations, surveys
 from tests.console.catalog.sample_records import EVENTS, create_call
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as

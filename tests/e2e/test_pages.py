@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, BrowserContext, expect
 
+from registry.authoring import revisions
 from registry.models import Integration, Person
-from registry.services.authoring import revisions
 from tests.drafts import save_section
 from tests.e2e.conftest import WatchedContext
 from tests.e2e.sessions import open_as

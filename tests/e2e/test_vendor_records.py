@@ -3,8 +3,8 @@
 import pytest
 from playwright.sync_api import expect
 
+from registry.authoring import revisions
 from registry.design.record.findings import Severity
-from registry.services.authoring import revisions
 from tests.console.document.blocks import load_revision
 from tests.e2e.writing import Author, paste, use_link
 

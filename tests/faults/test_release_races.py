@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.authoring import revisions
 from registry.models import (
     Environment,
     Event,
@@ -24,7 +25,6 @@ from registry.models import (
 )
 from registry.review import submitting
 from registry.services.audit import integrity
-from registry.services.authoring import revisions
 from registry.services.live import overrides, releases, schedules
 from tests.faults.racing import Race, make_signing, name_outcomes, race
 from tests.registry.services.live.live_steps import PATCH

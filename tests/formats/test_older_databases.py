@@ -70,7 +70,7 @@ print(payloads.decrypt(DeadLetter.objects.get()).body.decode())
 JUDGE_CHANGES = """
 from registry.design.record.documents import replace_value
 from registry.models import Person
-from registry.services.authoring import revisions
+from registry.authoring import revisions
 from registry.services import requirements
 from registry.services.set_up import organisation
 base = integration.in_force
@@ -97,7 +97,7 @@ call_command("grant_app_role", "--role", "{template_database.APP_ROLE}")
 """
 UNDO_EDIT = """
 from registry.models import Revision
-from registry.services.authoring import undoing
+from registry.authoring import undoing
 reversal = undoing.undo(Revision.objects.get(state="draft"), by=Person.objects.get(username="ann"))
 print("undone to:", reversal.draft.record.overview.purpose)
 """

@@ -7,8 +7,8 @@ from django.core.management import call_command
 from django.db import IntegrityError
 from model_bakery import baker
 
+from registry.authoring import house_rules, verdicts
 from registry.models import Broker, DeadLetterSource, Notice, OutboxMessage, Review, Revision, to_version
-from registry.services.authoring import house_rules, verdicts
 from registry.services.operations import upgrade_notices
 from tests import database, sample_data
 from tests.console.browsing import sign_in, text

@@ -4,11 +4,11 @@ import json
 import random
 from dataclasses import dataclass
 
+from registry.authoring import revisions
 from registry.document.sheet_editor import load_editor
 from registry.importing import sheet_imports
 from registry.models import Integration
 from registry.review import submitting
-from registry.services.authoring import revisions
 from tests import sample_data
 
 SYSTEMS = [f"app-{letter}" for letter in "abcdefghijkl"]

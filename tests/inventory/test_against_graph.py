@@ -6,8 +6,8 @@ from collections import Counter
 
 import pytest
 
+from registry.authoring import labels, lifecycle
 from registry.models import Integration, System, Team
-from registry.services.authoring import labels, lifecycle
 from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from tests.console.browsing import sign_in, text

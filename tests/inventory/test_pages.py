@@ -6,8 +6,8 @@ import pytest
 from bs4 import BeautifulSoup
 from django.core.files.uploadedfile import SimpleUploadedFile
 
+from registry.authoring import revisions
 from registry.models import AccessPolicy, Integration, Upload
-from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text

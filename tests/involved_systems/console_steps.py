@@ -1,7 +1,7 @@
 """Submits and reads a review in the console."""
 
+from registry.authoring import revisions
 from registry.models import Integration, Notice, Review
-from registry.services.authoring import revisions
 from tests.console.browsing import form, sign_in, text
 
 

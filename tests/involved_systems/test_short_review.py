@@ -6,6 +6,7 @@ import pytest
 from django.db import IntegrityError
 
 from registry.access import permissions
+from registry.authoring import labels
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import Trait, list_fields_with
 from registry.models import Environment, Integration, Notice, Organisation, Person, Review, Revision, to_version
@@ -13,7 +14,6 @@ from registry.monitoring import scenario_results
 from registry.monitoring.gates import release_checks
 from registry.review import approvals, reviews
 from registry.services import requirements
-from registry.services.authoring import labels
 from registry.services.live import releases
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers

@@ -2,13 +2,13 @@
 
 import pytest
 
+from registry.authoring import rechecks, revisions
 from registry.design.record import documents
 from registry.design.record.system_names import SystemNames
 from registry.design.record.topic_users import TopicTracer
 from registry.exporting.topology import render_topology_svg
 from registry.models import IndexedSystem, Person
 from registry.services import search_entries, system_index
-from registry.services.authoring import rechecks, revisions
 from registry.services.catalog import entries, removal
 from tests.change_sets.steps import add_approved
 from tests.console.browsing import sign_in, text

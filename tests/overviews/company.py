@@ -10,10 +10,10 @@ from typing import Any
 from django.test import Client
 from django.utils import timezone
 
+from registry.authoring import integrations, lifecycle, revisions
 from registry.models import Environment, Integration, Organisation, ReviewMode, Revision, Rollout, System
 from registry.review import submitting
 from registry.services.accounts import tokens
-from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.catalog import entries
 from registry.services.live import instances, releases, rollouts
 from registry.services.live.plans.state import RolloutOptions

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
+from registry.authoring import integrations
 from registry.design.record import DesignRecord, addresses, documents
 from registry.document.blocks.listing import build_tree
 from registry.document.inputs.answers import takes_answer
 from registry.models import Organisation, Team
 from registry.review import submitting
-from registry.services.authoring import integrations
 from tests.awkward.visitor import Visitor, undone
 from tests.console.browsing import sign_in, text
 from tests.consumed_topic import TOPIC, build_consumer_document

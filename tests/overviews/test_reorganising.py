@@ -9,6 +9,7 @@ from django.test.utils import CaptureQueriesContext
 from model_bakery import baker
 
 from registry.access import permissions
+from registry.authoring import rechecks, revisions
 from registry.models import (
     AccessPolicy,
     DeadLetterSource,
@@ -27,7 +28,6 @@ from registry.models import (
 from registry.review import reviews
 from registry.services import obstacles
 from registry.services.accounts import machines, people, tokens
-from registry.services.authoring import rechecks, revisions
 from registry.services.catalog import entries
 from registry.services.live import releases
 from registry.services.reorganising import rights as named_rights

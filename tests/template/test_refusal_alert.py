@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
+from registry.authoring import integrations
 from registry.design.record import documents
 from registry.design.rules import check
 from registry.importers.base import ImportOptions
 from registry.importers.documents import design_document
-from registry.services.authoring import integrations
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, parse
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design import secret_text
 from registry.models import Comment
 from registry.review import pending, proposals
-from registry.services.authoring import revisions
 from registry.support.errors import Conflict
 from tests.console.browsing import edit, sign_in, text
 from tests.console.document.blocks import DESIGN, Window, load_revision

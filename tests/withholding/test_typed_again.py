@@ -4,9 +4,9 @@ import pytest
 from django.utils import timezone
 
 from registry.access import withholding
+from registry.authoring import attachments, integrations
 from registry.models import Person, SignOff, System, Withholding
 from registry.review import reviews
-from registry.services.authoring import attachments, integrations
 from registry.services.catalog import entries
 from registry.support.errors import Conflict, Invalid
 from tests.access import company

@@ -14,7 +14,7 @@ from tests.withholding.traces import KEY, MARK
 pytestmark = pytest.mark.long("released")
 PASTE = f"""
 from registry.models import Person
-from registry.services.authoring import integrations, revisions
+from registry.authoring import integrations, revisions
 from registry.review import threads
 ann = Person.objects.get(username="ann")
 draft = integrations.create(name="Accident", slug="accident", by=ann).current

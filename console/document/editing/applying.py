@@ -5,6 +5,7 @@ from console.document.editing import actions, texts
 from console.document.editing.workspace import Workspace
 from console.document.version_view import VersionView
 from console.integration import discussion
+from registry.authoring import editing
 from registry.design import secret_text
 from registry.design.record.findings import InvalidRecord
 from registry.design.writing import leftovers
@@ -15,7 +16,6 @@ from registry.document.pasted import UnreadableText
 from registry.document.pasted.lacking_rows import UnclearRemoval
 from registry.document.pasted.tables import UnclearTable
 from registry.models import DraftEdit, Revision
-from registry.services.authoring import editing
 from registry.services.validation import is_storable
 from registry.support.errors import Conflict, DomainError
 

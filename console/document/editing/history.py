@@ -17,6 +17,7 @@ from console.forms.numbers import parse_number
 from console.integration import discussion, subject
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.authoring import draft_history, editing
 from registry.design.record.findings import InvalidRecord
 from registry.design.writing.drafts import Change, Draft, FlatDraft
 from registry.design.writing.identities import is_within
@@ -24,7 +25,6 @@ from registry.document.blocks.listing import build_tree
 from registry.document.nodes import Node
 from registry.document.reading.assembling import draw_document
 from registry.models import DraftEdit, Revision
-from registry.services.authoring import draft_history, editing
 from registry.support.errors import Conflict, DomainError, Invalid
 
 EDITS_PER_PAGE = 200

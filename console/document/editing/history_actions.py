@@ -2,9 +2,9 @@
 
 from console.document.editing.edit_names import name_changes
 from console.document.editing.workspace import Workspace
+from registry.authoring import draft_history, undoing
 from registry.design.writing.identities import is_within
 from registry.document.pickers import Names
-from registry.services.authoring import draft_history, undoing
 from registry.support.errors import Conflict
 
 

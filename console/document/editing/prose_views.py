@@ -14,10 +14,10 @@ from console.integration import discussion, subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.access.scoping.people import select_people
+from registry.authoring import attachments, revisions
 from registry.design.record.findings import InvalidRecord
 from registry.document.pasted import rich_text
 from registry.models import Integration, Person
-from registry.services.authoring import attachments, revisions
 from registry.services.validation import is_storable
 from registry.support.errors import DomainError
 

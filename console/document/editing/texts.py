@@ -4,13 +4,13 @@ from collections.abc import Iterable
 
 from console.document.editing.workspace import Workspace
 from registry.access import permissions
+from registry.authoring import draft_history
 from registry.document import table_layouts
 from registry.document.block_form import insert_row
 from registry.document.inputs import typed_values
 from registry.document.inputs.edits import Reason, TypedText, UnsavedText
 from registry.document.nodes import Node
 from registry.models import DraftEdit
-from registry.services.authoring import draft_history
 
 
 def write_texts(work: Workspace) -> None:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
+from registry.authoring import draft_history
 from registry.design.record import DesignRecord
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import is_within
@@ -11,7 +12,6 @@ from registry.document.inputs.edits import Edit, Outcome
 from registry.document.nodes import Node
 from registry.document.pickers import Names
 from registry.models import DraftEdit, Person, Revision
-from registry.services.authoring import draft_history
 from registry.support.errors import Conflict
 
 

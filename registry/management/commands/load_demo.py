@@ -14,6 +14,7 @@ from django.core.management.base import CommandError
 from django.db import transaction
 from django.utils import timezone
 
+from registry.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.demo import files
 from registry.demo.clock import set_clock_back
 from registry.demo.dead_letters import load_dead_letters
@@ -25,7 +26,6 @@ from registry.models import Environment, Integration, OutboxMessage, Person, Sys
 from registry.monitoring.promises import storing
 from registry.review import reviews, submitting
 from registry.services.accounts import tokens
-from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.services.catalog import entries
 from registry.services.set_up import organisation
 

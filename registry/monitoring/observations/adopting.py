@@ -8,11 +8,11 @@ from typing import Any
 from django.db import transaction
 
 from registry.access import permissions
+from registry.authoring import revisions, starting
 from registry.design.record import DesignRecord, documents
 from registry.design.record.parties import Party
 from registry.models import ChangeSet, Integration, Measurement, Membership, Observation, Person, System
 from registry.review import grouping, submitting
-from registry.services.authoring import revisions, starting
 from registry.support.errors import Conflict, DomainError
 from registry.telemetry import proposals
 from registry.telemetry.instrumentation import BY_NAME

@@ -8,10 +8,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.authoring import revisions
 from registry.design.record import documents, pointers
 from registry.models import Observation, Person, Revision
 from registry.services import locks
-from registry.services.authoring import revisions
 from registry.support.errors import Conflict
 
 

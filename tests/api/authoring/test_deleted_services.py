@@ -4,13 +4,13 @@ import json
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import documents
 from registry.importers.reading import archives
 from registry.models import Integration, Revision
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
 from tests import states
-from tests.registry.services.authoring.described_api import API, submit
+from tests.registry.authoring.described_api import API, submit
 
 pytestmark = pytest.mark.long("authoring")
 

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from registry.authoring import integrations, surveys
 from registry.models import Integration, Person
-from registry.services.authoring import integrations, surveys
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 

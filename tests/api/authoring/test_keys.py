@@ -7,13 +7,13 @@ from base64 import b64encode
 
 import pytest
 
+from registry.authoring import attachments, readiness, revisions
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.design.rules import check
 from registry.importers.reading import archives
 from registry.models import Integration, Review
 from registry.review import reviews
-from registry.services.authoring import attachments, readiness, revisions
 from tests import sample_data
 from tests.change_sets.steps import submit_alone
 from tests.console.browsing import sign_in, text

@@ -10,9 +10,9 @@ from registry import importers
 from registry.models import Integration
 from tests import states
 from tests.console.browsing import sign_in
+from tests.registry.authoring.described_api import submit
 from tests.registry.design.compatibility.judged_pairs import PAIRS, VERDICTS
 from tests.registry.design.compatibility.sample_apis import BASIC, describe_call
-from tests.registry.services.authoring.described_api import submit
 
 SLUG = "orders-to-payments"
 CALL = {"filename": "api.json", "old": describe_call()}

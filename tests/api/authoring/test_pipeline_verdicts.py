@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from registry.authoring import verdicts
 from registry.design.diff import judge_records
 from registry.design.record import documents
-from registry.services.authoring import verdicts
 from tests import sample_data
 from tests.change_sets import steps
 

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 import yaml
 
+from registry.authoring import integrations, labels, revisions
 from registry.models import Integration, Organisation, Person, Review, Revision, System
 from registry.review import reviews
-from registry.services.authoring import integrations, labels, revisions
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.queries import QueryLimit

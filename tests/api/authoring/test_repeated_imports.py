@@ -7,10 +7,10 @@ import random
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import documents
 from registry.importers.reading import archives
 from registry.models import Description
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.importing.imported import get_current_draft

@@ -2,7 +2,7 @@ import itertools
 
 import pytest
 
-from registry.services.authoring import revisions
+from registry.authoring import revisions
 from tests.console.importing.imported import load_draft, load_roles
 from tests.sheets import SOURCE_CALLS, plan_sheet, save_sheet
 

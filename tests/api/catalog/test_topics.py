@@ -5,8 +5,8 @@ from urllib.parse import quote
 
 import pytest
 
+from registry.authoring import integrations
 from registry.models import Person
-from registry.services.authoring import integrations
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.console.catalog.sample_records import build_event, build_record, build_topic

@@ -8,6 +8,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.authoring import integrations
 from registry.models import (
     Alert,
     Disruption,
@@ -24,7 +25,6 @@ from registry.monitoring.disruptions import announcing
 from registry.monitoring.promises import storing
 from registry.monitoring.promises.evidence import load_evidence
 from registry.monitoring.promises.listing import check_promises
-from registry.services.authoring import integrations
 from registry.services.live import board, instances
 from tests.api.conftest import make_token_client
 from tests.api.live.promises import find_promise

@@ -11,10 +11,10 @@ from django.utils import timezone
 from integration_registry.__main__ import main
 from model_bakery import baker
 
+from registry.authoring import revisions
 from registry.models import Alertmanager, Integration, LoadedRoutes, Person
 from registry.monitoring.rendering.routing_tree import parse_routes
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.live import releases
 from registry.services.live.instances import Counters

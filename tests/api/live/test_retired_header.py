@@ -3,7 +3,7 @@
 import re
 
 from api.plain_views import PLAIN_VIEWS
-from registry.services.authoring import lifecycle
+from registry.authoring import lifecycle
 
 SLUG = "orders-to-payments"
 PLACES = {

@@ -11,10 +11,10 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.authoring import revisions
 from registry.models import Environment, Integration, Person, Release, Revision, Token
 from registry.review import submitting
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases
 from registry.support import signing

@@ -11,9 +11,9 @@ import yaml
 from django.test import Client
 
 from api.live import spring
+from registry.authoring import integrations
 from registry.models import Integration, Person, Release
 from registry.review import submitting
-from registry.services.authoring import integrations
 from tests import sample_data, tools
 from tests.api.conftest import TokenFactory
 from tests.programs import find_program

@@ -7,8 +7,8 @@ import pytest
 from django.test import Client
 from integration_registry.__main__ import main
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, Revision, ScenarioResult
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client

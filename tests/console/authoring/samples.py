@@ -5,9 +5,9 @@ from collections.abc import Callable
 from django.test import Client
 from django.urls import reverse
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, Revision
 from registry.review import reviews, submitting
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.states import shared_fixture
 

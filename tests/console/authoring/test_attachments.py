@@ -3,10 +3,10 @@
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
+from registry.authoring import attachments, integrations
 from registry.design import attached_files
 from registry.models import AttachedFile, Integration, Membership, Review
 from registry.review.evidence_files import check
-from registry.services.authoring import attachments, integrations
 from registry.support import signing
 from tests import sample_data, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png

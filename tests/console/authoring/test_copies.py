@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from registry.authoring import revisions
 from registry.models import Integration, System
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in, text
 
 BANK = {"provider": "Bank", "is_external": "on"}

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, Revision
-from registry.services.authoring import revisions
 from tests.console import browsing
 from tests.console.authoring.samples import PROTO, SCHEMA
 from tests.console.document.blocks import OpenBlock, PlainForm, load_revision

@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import integrations, revisions
 from registry.models import Integration, Person, Review, Revision
 from registry.review import reviews, submitting
-from registry.services.authoring import integrations, revisions
 from tests import sample_data
 from tests.console.browsing import text
 from tests.console.document.blocks import parse, read_text

@@ -10,6 +10,7 @@ from django.core.management import call_command
 from django.test import Client
 
 from registry.access import permissions
+from registry.authoring import attachments, corrections, descriptions, putting_aside, revisions, taking_up, uploads
 from registry.models import (
     Description,
     DraftAside,
@@ -25,15 +26,6 @@ from registry.models import (
     to_version,
 )
 from registry.review import pending, reviews, submitting, threads
-from registry.services.authoring import (
-    attachments,
-    corrections,
-    descriptions,
-    putting_aside,
-    revisions,
-    taking_up,
-    uploads,
-)
 from registry.services.notifications import review_links
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, NotAllowed

@@ -8,10 +8,10 @@ from django.test import Client
 from django.urls import reverse
 
 from console.authoring import rule_guides
+from registry.authoring import integrations, lifecycle, surveys
 from registry.design.rules import CROSS_RULES, RULES
 from registry.models import Integration, Person, Review
 from registry.review import submitting
-from registry.services.authoring import integrations, lifecycle, surveys
 from tests import sample_data
 from tests.console.browsing import markup, text
 from tests.console.marks import read_rows

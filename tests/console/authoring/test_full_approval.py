@@ -2,8 +2,8 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.models import Integration, Organisation
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.drafts import save_section
 from tests.registry.exporting.exported_text import extract_text

@@ -4,9 +4,9 @@ import pytest
 from django.test import Client
 
 from console.authoring import timeline
+from registry.authoring import revisions
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.review import submitting
-from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from tests import sample_data
 from tests.console.authoring.samples import Signs

@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.authoring import house_rules, rechecks
 from registry.models import Integration
 from registry.review import submitting
-from registry.services.authoring import house_rules, rechecks
 from registry.support.errors import Invalid
 from tests.console.browsing import markup, text
 

@@ -7,8 +7,8 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.authoring import lifecycle
 from registry.models import Event, Integration, Notice, Person
-from registry.services.authoring import lifecycle
 from registry.services.live import instances
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps

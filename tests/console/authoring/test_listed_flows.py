@@ -4,8 +4,8 @@ import pytest
 from bs4 import BeautifulSoup
 
 from console.review.opening import list_connections
+from registry.authoring import integrations
 from registry.document.document_view import DocumentView
-from registry.services.authoring import integrations
 from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import integrations, labels, lifecycle, lists
 from registry.models import Event, Integration, ListPreference, Person, SavedView
-from registry.services.authoring import integrations, labels, lifecycle, lists
 from tests.console.browsing import edit, form, markup, text
 from tests.queries import QueryLimit
 

@@ -5,9 +5,9 @@ import uuid
 import pytest
 from bs4 import BeautifulSoup
 
+from registry.authoring import revisions
 from registry.design.skeletons import TEMPLATES
 from registry.models import Event, Integration, Revision, System, Team, Upload
-from registry.services.authoring import revisions
 from tests.console.browsing import form, sign_in, text
 from tests.console.importing.previews import IMPORT_INTO_DRAFT, NEW, resubmit, upload_file
 from tests.console.marks import read

@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, to_version
 from registry.monitoring import scenario_results
 from registry.monitoring.scenario_results import ReportedResult
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.console.authoring.samples import get_document_page
 from tests.registry.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS

@@ -5,8 +5,8 @@ import re
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
+from registry.authoring import revisions
 from registry.design.skeletons import TEMPLATES
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import (
     DESIGN,

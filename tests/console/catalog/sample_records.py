@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from registry.services.authoring import integrations
+from registry.authoring import integrations
 from tests import sample_data
 
 EVENTS = {

@@ -8,10 +8,10 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.authoring import integrations, revisions
 from registry.models import Environment, Integration, Person, Review, System, Team
 from registry.review import submitting
 from registry.services.accounts import tokens
-from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases
 from tests import sample_data

@@ -13,11 +13,11 @@ from django.urls import reverse
 from django.utils import timezone
 
 from console.catalog import map_views as maps
+from registry.authoring import integrations
 from registry.design.attached_files import compute_digest
 from registry.exporting.maps import build_layout_request
 from registry.models import Integration, Person
 from registry.models.map_rows import MapFilters
-from registry.services.authoring import integrations
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
 from tests.console.catalog.sample_records import EVENTS

@@ -4,8 +4,8 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.authoring import integrations, lifecycle, revisions
 from registry.models import Integration, Person
-from registry.services.authoring import integrations, lifecycle, revisions
 from tests import sample_data
 from tests.console.browsing import text
 from tests.console.catalog.sample_records import PLACED, SCHEMA, build_event, build_record, build_topic

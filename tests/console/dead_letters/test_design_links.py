@@ -6,11 +6,11 @@ import pytest
 import yaml
 from django.urls import reverse
 
+from registry.authoring import integrations
 from registry.dead_letters import design_sync, sources
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.designs import DesignedTopic
 from registry.models import AccessPolicy, DeadLetterSource, Event, Integration, Team
-from registry.services.authoring import integrations
 from registry.support.errors import Conflict, NotAllowed
 from tests import letters, states
 from tests.console.browsing import form, sign_in, text

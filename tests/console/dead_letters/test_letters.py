@@ -12,12 +12,12 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.authoring import integrations
 from registry.dead_letters import edits, ledger
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import HIDDEN
 from registry.document.text import visible_text
 from registry.models import DeadLetter, DeadLetterSource, DepthReading, Environment, Event, Integration, Person
-from registry.services.authoring import integrations
 from tests import letters
 from tests.console.browsing import form, markup, sign_in, text
 from tests.letters import count_imbalance

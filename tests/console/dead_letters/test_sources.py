@@ -9,8 +9,8 @@ import pytest
 from django.conf import settings as configured
 from django.urls import reverse
 
+from registry.authoring import integrations
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person
-from registry.services.authoring import integrations
 from tests import letters, sample_data
 from tests.console.browsing import edit, form, sign_in, text
 from tests.queries import QueryLimit

@@ -6,10 +6,10 @@ from typing import Any
 from bs4 import BeautifulSoup
 
 from console.authoring.presence import describe_state
+from registry.authoring import revisions
 from registry.document.blocks.listing import build_tree
 from registry.document.pickers import Names
 from registry.models import Integration, Organisation
-from registry.services.authoring import revisions
 from tests.console.browsing import read_fragment_form, sign_in
 from tests.console.document.sheets import name_columns
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.document.comparing.change_list import list_changes
 from registry.document.document_view import DocumentView
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision
 

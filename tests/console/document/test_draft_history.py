@@ -7,10 +7,10 @@ from datetime import timedelta
 import pytest
 from django.db.models import F
 
+from registry.authoring import corrections, revisions
 from registry.design.record import documents
 from registry.models import DraftEdit
 from registry.review import threads
-from registry.services.authoring import corrections, revisions
 from registry.services.operations import clean_up
 from tests import sample_data
 from tests.console.browsing import sign_in, text

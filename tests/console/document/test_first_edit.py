@@ -3,9 +3,9 @@
 import pytest
 from django.db import transaction
 
+from registry.authoring import revisions
 from registry.models import Organisation
 from registry.review import submitting
-from registry.services.authoring import revisions
 from tests import states
 from tests.console.browsing import read_fragment_form, sign_in
 from tests.console.document.blocks import Window, load_revision, parse, store

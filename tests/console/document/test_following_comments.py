@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.models import Thread
 from registry.review import pending, proposals, reviews, submitting, threads
-from registry.services.authoring import revisions
 from registry.support.errors import Conflict
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, load_root, parse, read_text

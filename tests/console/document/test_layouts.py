@@ -4,13 +4,13 @@ import random
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.document.pasted import UnreadableText
 from registry.document.pasted.layout_headings import LAYOUT
 from registry.document.pasted.layouts import parse_layout
 from registry.document.pasted.tables import UnclearTable, read_table
-from registry.services.authoring import revisions
 from tests.console.browsing import text
 from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, PlainForm, load_revision, start
 from tests.console.document.sheets import TROUBLES, Sheet, fill_in, name_columns

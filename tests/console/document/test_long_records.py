@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.services.authoring import revisions
+from registry.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, parse, read_text
 

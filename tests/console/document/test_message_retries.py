@@ -2,12 +2,12 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.diff.consequences import assess
 from registry.design.record import DesignRecord
 from registry.importers.documents.settings import parse_message_retry
 from registry.models import Release, Role
 from registry.review import reviews, submitting
-from registry.services.authoring import revisions
 from registry.services.live import releases
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, PlainForm, Window, load_revision, parse, store

@@ -5,8 +5,8 @@ import json
 import pytest
 from django.db import transaction
 
+from registry.authoring import revisions
 from registry.delivery.document import compile_settings
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock, Window, load_revision, load_root, store

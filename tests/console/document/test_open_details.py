@@ -3,11 +3,11 @@
 import pytest
 from integration_registry import OfflineRegistry
 
+from registry.authoring import revisions
 from registry.design.record import documents
 from registry.design.rules import check
 from registry.design.rules.base import Catalog
 from registry.models import Organisation, Release
-from registry.services.authoring import revisions
 from tests.console.document.blocks import SLUG, Window, load_revision, start
 from tests.console.monitoring.submitting import submit
 

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from registry.authoring import revisions
 from registry.models import System
-from registry.services.authoring import revisions
 from tests.console.document.blocks import (
     DESIGN,
     SLUG,

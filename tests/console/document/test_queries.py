@@ -3,9 +3,9 @@
 import pytest
 from model_bakery import baker
 
+from registry.authoring import integrations
 from registry.models import System, Team
 from registry.review import submitting, threads
-from registry.services.authoring import integrations
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import OpenBlock

@@ -5,8 +5,8 @@ import re
 import pytest
 from bs4 import BeautifulSoup
 
+from registry.authoring import revisions
 from registry.design.record import SECTIONS, documents
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text
 from tests.record_fields import build_full_document, list_cases

@@ -8,12 +8,12 @@ import pytest
 from integration_registry import OfflineRegistry
 from sdk_contract.provider import Provider, Reply
 
+from registry.authoring import revisions
 from registry.delivery import repeated_writes
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.models import Comment
 from registry.review import proposals
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import SLUG, Window, load_revision, run_command

@@ -2,10 +2,10 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import DesignRecord
 from registry.design.rules import check
 from registry.models import Review
-from registry.services.authoring import revisions
 from tests.console.browsing import form, sign_in
 from tests.console.document.blocks import (
     DESIGN,

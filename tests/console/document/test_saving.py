@@ -5,10 +5,10 @@ from urllib.parse import urlencode
 
 import pytest
 
+from registry.authoring import integrations, revisions
 from registry.design import rules
 from registry.models import Event
 from registry.review import submitting
-from registry.services.authoring import integrations, revisions
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import (

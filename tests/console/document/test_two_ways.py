@@ -4,12 +4,12 @@ from typing import get_args
 
 import pytest
 
+from registry.authoring import revisions
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.design.record.protocols import Protocol
 from registry.design.rules import check
 from registry.design.rules.base import Catalog
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, load_revision, start
 from tests.overviews.transfers import build_contract, build_document

@@ -6,8 +6,8 @@ import subprocess
 import docx
 import pytest
 
+from registry.authoring import revisions
 from registry.review import submitting
-from registry.services.authoring import revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, load_revision, parse, read_text, store
 from tests.programs import find_program

@@ -5,13 +5,13 @@ import re
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import addresses, documents
 from registry.design.skeletons import TEMPLATES
 from registry.design.skeletons.usual import build_offer
 from registry.document import offers
 from registry.document.blocks.listing import build_tree
 from registry.models import System
-from registry.services.authoring import revisions
 from tests.console.document.blocks import (
     DESIGN,
     OPEN_FINDINGS,

@@ -8,10 +8,10 @@ from django.db.models import CASCADE, ForeignObjectRel
 from model_bakery import baker
 
 from registry import models
+from registry.authoring import corrections, integrations
 from registry.design.record import DesignRecord, documents
 from registry.review import reviews, threads
 from registry.services.accounts import tokens
-from registry.services.authoring import corrections, integrations
 from registry.services.catalog import entries
 from registry.services.dependents import DEPENDENTS
 from tests.console.browsing import form, sign_in, text

@@ -4,14 +4,14 @@ import json
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import documents
-from registry.services.authoring import revisions
 from tests import states
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import parse
 from tests.console.importing.imported import get_current_draft
 from tests.console.importing.previews import IMPORT_INTO_DRAFT, choose_environment, resubmit, upload_file
-from tests.registry.services.authoring.described_api import submit
+from tests.registry.authoring.described_api import submit
 
 pytestmark = pytest.mark.slow
 

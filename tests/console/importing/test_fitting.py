@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import revisions
 from registry.models import Integration, Person, Revision, Team
 from registry.review import submitting
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.console.browsing import text
 from tests.console.document.blocks import parse

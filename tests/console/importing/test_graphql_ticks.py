@@ -3,10 +3,10 @@
 import pytest
 from django.urls import reverse
 
+from registry.authoring import verdicts
 from registry.design.record import addresses
 from registry.importers import Folder
 from registry.importing import description_updates
-from registry.services.authoring import verdicts
 from tests.console.document.blocks import SLUG, load_revision, parse, read_text, start, store
 
 pytestmark = pytest.mark.long("importing")

@@ -8,8 +8,8 @@ import pytest
 from django.db import transaction
 from openpyxl.styles import Font
 
+from registry.authoring import uploads
 from registry.models import Integration
-from registry.services.authoring import uploads
 from tests.console.browsing import read_fragment_form
 from tests.console.document.blocks import parse, read_text
 from tests.console.importing.imported import load_draft, load_roles

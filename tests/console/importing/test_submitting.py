@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
+from registry.authoring import descriptions, revisions, verdicts
 from registry.design.record import addresses, documents
 from registry.models import Description, Integration, Review
 from registry.review import submitting
-from registry.services.authoring import descriptions, revisions, verdicts
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import PlainForm, insert_usual
 from tests.registry.importers.corpus import LARGE_API, sample

@@ -9,11 +9,11 @@ from django.db.models import F
 from django.test import Client
 from django.utils import timezone
 
+from registry.authoring import integrations
 from registry.dead_letters import ledger
 from registry.dead_letters import waiting_sources as services
 from registry.models import DeadLetter, Environment, Integration, Person, Review, Revision, Thread
 from registry.review import approvals, reviews, submitting, threads
-from registry.services.authoring import integrations
 from tests import background, letters, sample_data
 from tests.console.browsing import sign_in, text
 from tests.drafts import save_section

@@ -7,9 +7,9 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.authoring import integrations, revisions
 from registry.formats.dialects import DIALECTS, find
 from registry.models import Environment, Integration, Person, Review, Revision
-from registry.services.authoring import integrations, revisions
 from tests.console.browsing import text
 
 PAGE = reverse("dialects", args=["orders-to-payments"])

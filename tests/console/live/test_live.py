@@ -9,11 +9,11 @@ from django.urls import reverse
 from django.utils import timezone
 from django.utils.html import escape
 
+from registry.authoring import revisions
 from registry.delivery.features import parse_features
 from registry.delivery.reports import ShareRequest
 from registry.models import Environment, Integration, Override, Person, Release, Revision, ScheduledRelease, SignOff
 from registry.monitoring.promises import storing
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal

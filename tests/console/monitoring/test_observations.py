@@ -2,10 +2,10 @@
 
 import pytest
 
+from registry.authoring import corrections, revisions
 from registry.models import Integration, Membership, NameRule, Observation, Revision, TelemetryServer
 from registry.monitoring.observations import comparing, name_rules
 from registry.review import submitting
-from registry.services.authoring import corrections, revisions
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import OpenBlock

@@ -5,12 +5,12 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.authoring import revisions
 from registry.delivery.features import parse_features
 from registry.delivery.reports import LATENCY_BUCKETS_MS, WholeCalls
 from registry.models import Observation, TrafficDay
 from registry.models.monitoring import days
 from registry.monitoring import sampling
-from registry.services.authoring import revisions
 from registry.services.live import instances
 from registry.telemetry.counted_calls import add_up
 from tests.console.browsing import sign_in

@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.models import Notice, Person
 from registry.review import pending, reviews, threads
-from registry.services.authoring import revisions
 from registry.services.notifications import mentions
 from tests import sample_data
 from tests.console.browsing import markup, sign_in

@@ -2,9 +2,9 @@
 
 import json
 
+from registry.authoring import revisions
 from registry.models import Integration, Release
 from registry.review import submitting
-from registry.services.authoring import revisions
 from registry.services.live import releases
 
 BASE = "/integrations/orders-to-payments"

@@ -1,8 +1,8 @@
 """Starts further rounds of a review."""
 
+from registry.authoring import revisions
 from registry.models import Revision
 from registry.review import reviews, submitting
-from registry.services.authoring import revisions
 from tests.drafts import save_section
 
 REVIEW = "/integrations/orders-to-payments/review/"

@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.models import Integration, Observation, SignOff, Team
 from registry.monitoring.observations import adopting
-from registry.services.authoring import revisions
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text
 from tests.telemetry import Calls, observe

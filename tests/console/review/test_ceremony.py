@@ -3,8 +3,8 @@
 import pytest
 
 from console.set_up.forms import RulesForm
+from registry.authoring import revisions
 from registry.models import Organisation, Review
-from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import edit, form, sign_in, text

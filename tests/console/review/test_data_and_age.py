@@ -6,9 +6,9 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.authoring import lifecycle, review_dates
 from registry.models import Event, Notice, Review, System
 from registry.review import approvals, reviews
-from registry.services.authoring import lifecycle, review_dates
 from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from registry.support.errors import NotAllowed

@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
+from registry.authoring import descriptions, revisions
 from registry.design.record import SECTIONS, documents
 from registry.importers import Folder
 from registry.importing import description_updates
 from registry.review import submitting
-from registry.services.authoring import descriptions, revisions
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import load_revision, parse, read_text
 from tests.console.review.compared_pages import compare, read_marks, remove_folded

@@ -6,8 +6,8 @@ import re
 import pytest
 
 from registry.access import permissions
+from registry.authoring import lifecycle
 from registry.models import Environment, Event, Integration, Notice, Organisation, Person, Team
-from registry.services.authoring import lifecycle
 from registry.services.live import overrides
 from registry.services.set_up import organisation
 from tests import sample_data

@@ -8,12 +8,12 @@ import pytest
 from django.template.loader import render_to_string
 
 from console.review.opening import list_connections
+from registry.authoring import revisions
 from registry.design.diff import assess, judge_records
 from registry.design.record import documents
 from registry.document.comparing.change_list import list_changes
 from registry.document.document_view import DocumentView
 from registry.review import reviews, submitting
-from registry.services.authoring import revisions
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import load_revision, parse, read_text

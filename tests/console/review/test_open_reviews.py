@@ -5,9 +5,9 @@ from datetime import timedelta
 import pytest
 from django.db.models import F
 
+from registry.authoring import integrations
 from registry.models import Event, Notice, Nudge, Person, Review
 from registry.review import reviews
-from registry.services.authoring import integrations
 from tests import sample_data
 from tests.change_sets import steps
 from tests.console.browsing import sign_in, text

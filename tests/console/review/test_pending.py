@@ -6,9 +6,9 @@ import pytest
 from django.contrib.auth.models import Group
 from django.test import Client
 
+from registry.authoring import integrations
 from registry.models import Comment, Notice, PendingComment, Person, Review, Revision, Role, Thread
 from registry.review import proposals, reviews, submitting, threads
-from registry.services.authoring import integrations
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data
 from tests.console.browsing import markup, read_fragment_form, sign_in, text

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import revisions
 from registry.models import Environment, Event, Integration, Override, Person, Release, Review, Revision, SignOff
-from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.set_up import organisation
 from tests import sample_data

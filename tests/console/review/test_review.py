@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.authoring import integrations, revisions
 from registry.models import Integration, Person, Release, Review, Revision, SignOff
 from registry.review import reviews, submitting, threads
-from registry.services.authoring import integrations, revisions
 from tests import drafts, sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit

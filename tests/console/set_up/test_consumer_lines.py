@@ -7,8 +7,8 @@ import pytest
 from bs4 import BeautifulSoup
 from model_bakery import baker
 
+from registry.authoring import integrations
 from registry.models import Broker, Environment
-from registry.services.authoring import integrations
 from tests.console.browsing import sign_in, text
 from tests.consumed_topic import GROUP, TOPIC, build_consumer_document
 from tests.queries import QueryLimit

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design import skeletons
 from registry.design.record.findings import Severity
 from registry.models import (
@@ -19,7 +20,6 @@ from registry.models import (
     TelemetryServer,
     Token,
 )
-from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
 from tests import database, letters, sample_data, telemetry

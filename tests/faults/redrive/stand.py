@@ -102,8 +102,8 @@ class Sampler(threading.Thread):
 
 def seed_registry(topics: Sequence[str] = (TOPIC,)) -> None:
     """Create users, and an approved design whose topics allow redrives."""
+    from registry.authoring import integrations, revisions
     from registry.review import submitting
-    from registry.services.authoring import integrations, revisions
     from tests import sample_data
 
     people = {name: sample_data.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}

@@ -12,9 +12,9 @@ from integration_registry import BearerToken, Registry
 from sdk_contract.provider import Provider
 
 from registry import tasks
+from registry.authoring import integrations
 from registry.models import Instance, Notice, System, TrafficMinute, TrafficTotal
 from registry.services.accounts import tokens
-from registry.services.authoring import integrations
 from registry.services.live import instances
 from registry.services.live.instances import Counters, IntegrationReport
 from tests import sample_data, states

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
+from registry.authoring import lifecycle
 from registry.design.record import DesignRecord
 from registry.monitoring import designs
 from registry.monitoring import rendering as monitoring
@@ -15,7 +16,6 @@ from registry.monitoring.gates.release_checks import plan_publishing
 from registry.monitoring.observations.designs import Designs
 from registry.monitoring.rendering.alertmanager import BUILT_IN_REGISTRY
 from registry.monitoring.rendering.subject import ServedVersion, Subject
-from registry.services.authoring import lifecycle
 from registry.services.live.plans import notes
 from tests.monitoring.alerting import versions
 from tests.monitoring.alerting.versions import ERRORS, SLUG, Design, name_receiver

@@ -5,11 +5,11 @@ from unittest import mock
 import pytest
 from django.urls import reverse
 
+from registry.authoring import revisions
 from registry.design.alerts.routes import plan_alerts
 from registry.models import StoredCondition
 from registry.monitoring.promises import storing
 from registry.review import submitting
-from registry.services.authoring import revisions
 from registry.support.errors import DomainError
 from tests.console.browsing import sign_in, text
 from tests.console.marks import select

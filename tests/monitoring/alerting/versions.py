@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
+from registry.authoring import revisions
 from registry.models import Environment, Integration, Release
 from registry.review import submitting
-from registry.services.authoring import revisions
 from registry.services.live import releases
 from tests import sample_data
 

@@ -2,9 +2,9 @@
 
 from model_bakery import baker
 
+from registry.authoring import integrations
 from registry.models import System, Team
 from registry.review import submitting
-from registry.services.authoring import integrations
 from tests import states
 from tests.monitoring.traffic.recording import ALWAYS_HEALTHY, EDGES, GRPC_PROVIDERS
 

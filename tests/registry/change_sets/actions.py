@@ -1,8 +1,8 @@
 """What people do with a change set, through its services."""
 
+from registry.authoring import house_rules, rechecks
 from registry.change_sets import previews, reading
 from registry.models import Integration
-from registry.services.authoring import house_rules, rechecks
 
 SLUG = "orders-to-payments"
 API = f"{SLUG}/payments-api"

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from registry.authoring import attachments, revisions
 from registry.change_sets import previews, proposing, reading, runs, signing
 from registry.models import Membership, Review, SignOff
 from registry.review import grouping
-from registry.services.authoring import attachments, revisions
 from registry.services.background import acting
 from registry.services.catalog import entries
 from registry.support.errors import Conflict, NotAllowed

@@ -6,9 +6,9 @@ import pytest
 from django.db import connection
 from model_bakery import baker
 
+from registry.authoring import integrations
 from registry.dead_letters import design_drafts, destinations, removal, sources
 from registry.models import DeadLetterSource, RedriveJob, Team, Withholding
-from registry.services.authoring import integrations
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
 from tests.states import shared_fixture

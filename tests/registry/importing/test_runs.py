@@ -8,10 +8,10 @@ from celery.exceptions import SoftTimeLimitExceeded
 from django.db import OperationalError, connection
 
 from registry import tasks
+from registry.authoring import integrations, uploads
 from registry.design.record.findings import Problem
 from registry.importing import runs
 from registry.models import Event, ImportRun, Integration, Person
-from registry.services.authoring import integrations, uploads
 from registry.support import origin
 from registry.support.errors import Conflict, Invalid
 

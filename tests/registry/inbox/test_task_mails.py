@@ -12,6 +12,7 @@ from django.db import connection
 from django.utils import timezone
 
 from registry import tasks
+from registry.authoring import lifecycle
 from registry.dead_letters import ledger
 from registry.inbox import announcing
 from registry.inbox.action_rows import TaskKind
@@ -20,7 +21,6 @@ from registry.models import DeadLetter, DeadLetterSource, Notice, OutboxMessage,
 from registry.review import invitations, reminders
 from registry.review.invitations import Position
 from registry.services.accounts import delegations, passwords
-from registry.services.authoring import lifecycle
 from tests import letters, sample_data
 from tests.awkward.visitor import parse_page
 from tests.change_sets import steps

@@ -9,9 +9,9 @@ from django.db.models import CASCADE, ForeignObjectRel
 from model_bakery import baker
 
 from registry import models
+from registry.authoring import corrections, revisions
 from registry.change_sets import previews
 from registry.review import reviews, threads
-from registry.services.authoring import corrections, revisions
 from registry.services.catalog import entries, removal
 from tests.drafts import save_section
 

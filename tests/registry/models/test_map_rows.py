@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from registry.authoring import integrations
 from registry.exporting.maps import System
 from registry.models import Integration, Person
 from registry.models.map_rows import (
@@ -15,7 +16,6 @@ from registry.models.map_rows import (
     list_agreements_near,
     list_catalog_systems,
 )
-from registry.services.authoring import integrations
 from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -69,7 +69,7 @@ def test_integration_includes_parties_topics_and_events(make: Make) -> None:
 
 
 def test_map_shows_a_draft_beside_the_live_version(approved: Integration, ann: Person) -> None:
-    from registry.services.authoring import revisions
+    from registry.authoring import revisions
 
     draft = revisions.start_draft(approved, by=ann)
     save_section(draft, "contracts", [], by=ann, if_match=draft.etag)

@@ -7,11 +7,11 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from django.utils import timezone
 
+from registry.authoring import revisions
 from registry.models import Environment, Integration, Person, SyntheticCheck
 from registry.monitoring import synthetic_runs
 from registry.review import submitting
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from tests.api.conftest import make_token_client
 

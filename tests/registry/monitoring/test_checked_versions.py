@@ -7,9 +7,9 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.authoring import lifecycle
 from registry.models import Event, Release, SyntheticCheck, SyntheticCheckOutage
 from registry.monitoring import synthetic_checks, synthetic_runs
-from registry.services.authoring import lifecycle
 from registry.services.catalog import entries
 from registry.services.live import releases
 from tests import sample_data

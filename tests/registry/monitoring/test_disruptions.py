@@ -11,6 +11,7 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry import tasks
+from registry.authoring import integrations, lifecycle
 from registry.dead_letters.brokers import BrokerMessage
 from registry.models import (
     Alertmanager,
@@ -32,7 +33,6 @@ from registry.monitoring.disruptions import announcing
 from registry.monitoring.probes import Result
 from registry.monitoring.rendering.routing_tree import parse_routes
 from registry.services import outbox
-from registry.services.authoring import integrations, lifecycle
 from registry.services.live import instances, overrides
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from tests import letters, sample_data, states

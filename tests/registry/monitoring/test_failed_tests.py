@@ -12,9 +12,9 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.authoring import corrections
 from registry.models import Event, Integration, Person, System, to_version
 from registry.monitoring import failed_tests, junit_reports, scenario_results
-from registry.services.authoring import corrections
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data
 from tests.console.browsing import sign_in, text

@@ -7,9 +7,9 @@ import pytest
 from django.db.models import F
 from django.urls import reverse
 
+from registry.authoring import corrections
 from registry.models import Revision, ScenarioResult
 from registry.monitoring import scenario_results
-from registry.services.authoring import corrections
 from registry.services.live import effective_results
 from tests import sample_data
 from tests.console.browsing import sign_in, text

@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.authoring import revisions
 from registry.models import Event, Integration, Person, Review, Revision, ScenarioResult, find_version, to_version
 from registry.monitoring import scenario_results
 from registry.monitoring.scenario_results import ReportedResult
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live.effective_results import load_version_results
 from registry.support.errors import Invalid, NotAllowed

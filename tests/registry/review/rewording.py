@@ -1,7 +1,7 @@
 """Changes that need few signatures."""
 
+from registry.authoring import revisions
 from registry.design.skeletons import find_template
-from registry.services.authoring import revisions
 from tests.registry.review.signing_steps import CONSUMER, PROVIDER
 
 

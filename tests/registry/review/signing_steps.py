@@ -1,9 +1,9 @@
 """Submits and signs a version whose teams have changed."""
 
 from registry.access import permissions
+from registry.authoring import revisions
 from registry.models import FIVE_ROLES, Integration, Review
 from registry.review import reviews, submitting
-from registry.services.authoring import revisions
 from tests import sample_data
 
 ALL_FIVE: dict[str, int] = dict.fromkeys(FIVE_ROLES, 1)

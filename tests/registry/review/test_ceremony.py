@@ -6,12 +6,12 @@ import pytest
 import yaml
 from django.utils import timezone
 
+from registry.authoring import labels, revisions
 from registry.configuration.resources import RESOURCES
 from registry.design.record.findings import Severity
 from registry.importing import record_plans
 from registry.models import Description, Event, Integration, Organisation, Release
 from registry.review import applying, approvals, reviews, submitting
-from registry.services.authoring import labels, revisions
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data

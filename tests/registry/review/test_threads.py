@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from django.core.cache import cache
 
+from registry.authoring import integrations
 from registry.models import (
     Comment,
     Event,
@@ -19,7 +20,6 @@ from registry.models import (
     Thread,
 )
 from registry.review import pending, proposals, reviews, threads
-from registry.services.authoring import integrations
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.states import shared_fixture

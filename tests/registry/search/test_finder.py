@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 from django.db import connection
 
+from registry.authoring import integrations, lifecycle, revisions
 from registry.models import Event, Integration, Person, Release, Revision, SearchEntry
 from registry.search import finder, question
-from registry.services.authoring import integrations, lifecycle, revisions
 from registry.support import origin
 from tests import sample_data
 from tests.drafts import save_section

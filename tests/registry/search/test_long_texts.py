@@ -14,8 +14,8 @@ from django.core.management import call_command
 from django.db import connection
 from django.test import Client
 
+from registry.authoring import integrations
 from registry.models import Person, SearchEntry
-from registry.services.authoring import integrations
 from tests.console.browsing import sign_in, text
 
 pytestmark = pytest.mark.slow

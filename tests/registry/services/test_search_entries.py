@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 from django.core.management import call_command
 
+from registry.authoring import revisions
 from registry.design.record import documents
 from registry.models import Integration, Person, Revision, SearchEntry, SearchWord
 from registry.services import search_entries
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from tests import sample_data
 from tests.drafts import save_section

@@ -13,11 +13,11 @@ from uuid import uuid4
 import pytest
 from bs4 import BeautifulSoup
 
+from registry.authoring import integrations
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment
 from registry.models.monitoring.messages import MessageHour
-from registry.services.authoring import integrations
 from server.places import PROJECT
 from tests import letters
 from tests.console.browsing import sign_in, text

@@ -8,8 +8,8 @@ from bs4 import BeautifulSoup
 from graphql import GraphQLError, build_schema, graphql_sync
 from integration_registry import CircuitOpen, OfflineRegistry
 
+from registry.authoring import integrations
 from registry.models import Person
-from registry.services.authoring import integrations
 from tests.console.browsing import sign_in
 from tests.sdk.graphql.shop import CONTRACT, build_settings
 

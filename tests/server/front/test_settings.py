@@ -10,9 +10,9 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from registry.authoring import lifecycle
 from registry.models import Integration, Person, Release, Token
 from registry.services.accounts import tokens
-from registry.services.authoring import lifecycle
 from registry.services.live import releases
 from tests import database
 from tests.api.conftest import TokenFactory

@@ -3,9 +3,9 @@
 import pytest
 
 from console.monitoring.problems import causes
+from registry.authoring import surveys
 from registry.design.rules.across.landscape import CROSS_RULES, MIRRORS
 from registry.models import SurveyFinding
-from registry.services.authoring import surveys
 from tests.console.browsing import sign_in, text
 from tests.console.catalog.sample_records import create_call
 

@@ -8,9 +8,9 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry import tasks
+from registry.authoring import integrations
 from registry.models import Alert, Delivery, Notice, Organisation, Person, ReviewMode, Webhook
 from registry.services import outbox
-from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.live import overrides
 from registry.services.live.instances import Breaker, Counters

@@ -6,13 +6,13 @@ from uuid import uuid4
 import confluent_kafka.admin
 import pytest
 
+from registry.authoring import integrations
 from registry.dead_letters import edits
 from registry.dead_letters.brokers import QueueAddress, connect, kafka
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.dead_letters.redrives.holds import Hold
 from registry.models import Environment
-from registry.services.authoring import integrations
 from tests import letters
 from tests.console.browsing import text
 from tests.console.dead_letters.dialog_steps import open_dialog

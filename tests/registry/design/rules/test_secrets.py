@@ -4,11 +4,11 @@ import re
 
 import pytest
 
+from registry.authoring import revisions
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import Part
 from registry.design.rules import check
 from registry.design.rules.texts import privacy
-from registry.services.authoring import revisions
 from tests import states
 from tests.drafts import save_section
 

@@ -2,11 +2,11 @@
 
 import pytest
 
+from registry.authoring import uploads
 from registry.design.record import documents
 from registry.design.record.topics import MessageRetry
 from registry.importers import ImportOptions
 from registry.models import Environment, System, Team
-from registry.services.authoring import uploads
 from tests.full_record import FULL
 from tests.registry.exporting.samples import export, load_demo
 

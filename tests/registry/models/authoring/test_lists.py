@@ -9,9 +9,9 @@ import pytest
 from django.db import connection
 from django.utils import timezone
 
+from registry.authoring import integrations
 from registry.models import Contribution, Event, Integration, Page, Person, inbox, paginate
 from registry.review import submitting
-from registry.services.authoring import integrations
 from registry.support.errors import Invalid
 from tests import sample_data
 from tests.drafts import save_section

@@ -8,6 +8,7 @@ import yaml
 from django.db.models import F
 from django.utils import timezone
 
+from registry.authoring import integrations, lifecycle, revisions
 from registry.models import (
     Comment,
     HealthPoint,
@@ -25,7 +26,6 @@ from registry.monitoring import designs, sampling
 from registry.monitoring.gates import release_checks, retirement_checks
 from registry.monitoring.observations import adopting, comparing, drafts, name_rules
 from registry.monitoring.rendering.prometheus_rules import render_prometheus_rules
-from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, rollouts
 from registry.services.live.plans.state import RolloutOptions
 from registry.support.errors import Conflict

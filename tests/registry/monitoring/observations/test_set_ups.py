@@ -9,6 +9,7 @@ import yaml
 from django.urls import reverse
 from model_bakery import baker
 
+from registry.authoring import revisions
 from registry.models import Comment, Measurement, Observation, ObservedPair, Revision, System, TelemetryServer
 from registry.monitoring import designs
 from registry.monitoring.gates import release_checks, retirement_checks
@@ -16,7 +17,6 @@ from registry.monitoring.gates.checks import is_possible
 from registry.monitoring.observations import adopting, comparing, drafts, name_rules, past
 from registry.monitoring.rendering.prometheus_rules import render_prometheus_rules
 from registry.review import submitting
-from registry.services.authoring import revisions
 from registry.telemetry.summary import Summary
 from tests import sample_data, states, telemetry
 from tests.console.browsing import sign_in, text

@@ -3,11 +3,11 @@
 import json
 from typing import Any
 
+from registry.authoring import revisions
 from registry.models import Environment, Integration, Person, Revision
 from registry.monitoring.gates import release_checks
 from registry.monitoring.gates.checks import Check
 from registry.review import submitting
-from registry.services.authoring import revisions
 
 PATCH: dict[str, Any] = {
     "contracts": {"payments-api": {"retry": {"max_retries": 0}, "circuit_breaker": {"forced": "open"}}}

@@ -5,9 +5,9 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.authoring import integrations
 from registry.models import Override, ScheduledRelease
 from registry.review import submitting
-from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.live import overrides, releases, safeguard, schedules
 from registry.services.live.instances import Refusal

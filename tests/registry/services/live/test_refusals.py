@@ -6,9 +6,9 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.authoring import lifecycle, revisions
 from registry.delivery.reports import MAX_CONTRACTS
 from registry.models import Integration, Release
-from registry.services.authoring import lifecycle, revisions
 from registry.services.catalog import entries
 from registry.services.live import overrides, releases, rollouts, schedules
 from registry.services.live.instances import Counters, IntegrationReport

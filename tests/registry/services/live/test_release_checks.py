@@ -7,10 +7,10 @@ import pytest
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.authoring import revisions
 from registry.models import DeadLetterGroup, Environment, GroupHour, Integration, Person
 from registry.monitoring.gates import release_checks, retirement_checks
 from registry.monitoring.gates.checks import is_possible
-from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, IntegrationReport, Refusal

@@ -8,10 +8,10 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.utils import timezone
 
+from registry.authoring import revisions
 from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Notice, OutboxMessage, Person, Release, Revision
 from registry.review import submitting
-from registry.services.authoring import revisions
 from registry.services.live import releases
 from registry.support import signing
 from registry.support.errors import NotAllowed

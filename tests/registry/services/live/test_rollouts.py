@@ -10,12 +10,12 @@ from django.urls import reverse
 from django.utils import timezone
 
 from api.live import shapes
+from registry.authoring import revisions
 from registry.delivery.rollouts import hash_instance_name
 from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.review import submitting
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
-from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import Counters, IntegrationReport, Refusal

@@ -8,9 +8,9 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.authoring import lifecycle, revisions
 from registry.models import Alert, Environment, Event, Integration, Notice, Person, Release, TrafficMinute
 from registry.review import submitting
-from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
 from tests import sample_data
 from tests.console.browsing import sign_in, text

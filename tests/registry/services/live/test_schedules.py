@@ -8,6 +8,7 @@ import pytest
 from django.db import IntegrityError, transaction
 from django.utils import timezone
 
+from registry.authoring import lifecycle
 from registry.models import (
     Environment,
     Event,
@@ -18,7 +19,6 @@ from registry.models import (
     Revision,
     ScheduledRelease,
 )
-from registry.services.authoring import lifecycle
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases, schedules
 from registry.support.errors import Conflict, Invalid, NotAllowed

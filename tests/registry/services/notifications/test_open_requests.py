@@ -2,10 +2,10 @@
 
 import pytest
 
+from registry.authoring import revisions
 from registry.inbox import announcing
 from registry.models import Event, Notice, OutboxMessage
 from registry.review import reminders, reviews, submitting
-from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.notifications import override_notices
 from tests import sample_data
