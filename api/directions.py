@@ -11,8 +11,8 @@ from django.utils.encoding import escape_uri_path, iri_to_uri
 from django.views.decorators.vary import vary_on_headers
 
 from api.bearer import parse_token
-from api.live.access import CHALLENGE
 from api.problems import API_PATHS, problem_response, read_only
+from api.releases.access import CHALLENGE
 
 LINKS = {
     "documentation": "api-docs",

@@ -13,8 +13,6 @@ from rest_framework.views import APIView
 from api import shapes
 from api.auth import TokenAuthentication
 from api.converters import PATH_TYPES
-from api.live import shapes as live_shapes
-from api.live.access import MAX_WAIT_S
 from api.openapi_decorators import (
     ANY_FILE,
     ETAG,
@@ -25,7 +23,9 @@ from api.openapi_decorators import (
     response_header,
 )
 from api.problems import KINDS, MEDIA_TYPE
-from registry.formats.dialects import DIALECTS
+from api.releases import shapes as live_shapes
+from api.releases.access import MAX_WAIT_S
+from registry.releases.dialects import DIALECTS
 
 Endpoints = list[tuple[str, str, str, Any]]
 OBJECT = {"type": "object"}

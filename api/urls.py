@@ -12,20 +12,6 @@ from api.exporting import exports
 from api.file_deliveries import file_deliveries
 from api.guide import pages
 from api.importing import followed_sources, imports, plans, sheets
-from api.live import (
-    instances,
-    ofrep,
-    release_plans,
-    releases,
-    renderings,
-    rollouts,
-    schedules,
-    served,
-    signed_settings,
-    spring,
-    versions,
-    xds,
-)
 from api.monitoring import (
     alerts,
     badge,
@@ -39,6 +25,20 @@ from api.monitoring import (
     rendered_files,
     scenario_results,
     synthetic_checks,
+)
+from api.releases import (
+    instances,
+    ofrep,
+    release_plans,
+    releases,
+    renderings,
+    rollouts,
+    schedules,
+    served,
+    signed_settings,
+    spring,
+    versions,
+    xds,
 )
 from api.review import threads, verification
 

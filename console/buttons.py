@@ -25,7 +25,7 @@ from console.dead_letters import (
 )
 from console.error_pages import render_error
 from console.importing import imports, many_documents, sheets
-from console.live import overrides, releases, rollouts
+from console.releases import overrides, releases, rollouts
 from console.requests import PageRequest, View
 from console.review import quick_change, review, submit, threads
 from console.set_up import invitation

@@ -85,7 +85,6 @@ from console.importing import followed_sources, imports, run_page, sheets
 from console.inbox import inbox
 from console.integration import overview
 from console.lists import list_exports
-from console.live import dialects, live, overrides, releases
 from console.manual import views as manual
 from console.monitoring import alertmanager, alerts, dismissed_tests, report_results, synthetic_checks
 from console.monitoring.charts import history_charts
@@ -95,6 +94,7 @@ from console.monitoring.observations import telemetry
 from console.monitoring.problems import own_state
 from console.monitoring.problems import page as problems
 from console.notifications import delegations, notices, webhooks
+from console.releases import dialects, live, overrides, releases
 from console.requests import View
 from console.review import (
     approval_rules,

@@ -6,7 +6,7 @@ import time
 
 from django.db import DatabaseError, close_old_connections
 
-from registry.services.live import overrides, rollouts, schedules
+from registry.releases import overrides, rollouts, schedules
 
 log = logging.getLogger(__name__)
 

@@ -9,9 +9,9 @@ from django.utils import timezone
 
 from registry.delivery.rollouts import hash_instance_name
 from registry.models import Environment, Integration, Person, Release, Rollout, System
-from registry.services.live import instances, releases, rollouts
-from registry.services.live.instances import Counters, IntegrationReport
-from registry.services.live.plans.state import RolloutOptions
+from registry.releases import instances, releases, rollouts
+from registry.releases.instances import Counters, IntegrationReport
+from registry.releases.plans.state import RolloutOptions
 
 SLUG = "orders-to-payments"
 

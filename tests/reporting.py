@@ -5,8 +5,8 @@ from datetime import timedelta
 from django.utils import timezone
 
 from registry.models import Environment, System
-from registry.services.live import instances
-from registry.services.live.instances import Breaker, Counters, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Breaker, Counters, IntegrationReport
 
 SLUG = "orders-to-payments"
 STARTED_AT = timezone.now() - timedelta(hours=1)

@@ -17,7 +17,7 @@ from prometheus_client.registry import Collector
 
 from api.monitoring.contracts import build_is_served, build_was_called
 from registry.models import sql
-from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
+from registry.models.releases.instances import SILENT_AFTER, TRAFFIC_RETENTION
 
 LABELS = ("integration", "environment", "contract")
 TRIAL_TIME = timedelta(minutes=5)

@@ -11,8 +11,8 @@ from prometheus_client.registry import Collector
 
 from registry.file_deliveries.metric import iter_samples
 from registry.models import FileFeed
-from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring.alerting import TEST_DURATION
+from registry.models.releases.instances import SILENT_AFTER
 from registry.monitoring.rendering.proof_rules import TEST_LABELS, TEST_METRIC
 from registry.monitoring.waiting_letters import WAITING
 

@@ -7,13 +7,13 @@ from rest_framework.request import Request
 
 from api import query_params
 from api.endpoints import Endpoint, get_integration, get_version
-from api.live.releases import get_environment
 from api.openapi_decorators import describe, query_parameter
+from api.releases.releases import get_environment
 from api.shapes import Shape
 from registry.monitoring.alerting import missing_secrets
 from registry.monitoring.gates import release_checks, retirement_checks
 from registry.monitoring.gates.checks import is_possible
-from registry.services.live.plans.notes import list_notes
+from registry.releases.plans.notes import list_notes
 
 PARAMETERS = (
     query_parameter("environment", "The slug of the environment. Required."),

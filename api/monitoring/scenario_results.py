@@ -20,7 +20,7 @@ from registry.models import Integration, Person, System, Version
 from registry.monitoring import junit_reports, scenario_results
 from registry.monitoring.branches import Branch
 from registry.monitoring.scenario_results import ReportedResult
-from registry.services.live import effective_results
+from registry.releases import effective_results
 from registry.support.errors import NotAllowed
 
 MAX_RESULTS = 200

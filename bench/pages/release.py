@@ -15,8 +15,8 @@ import os, time
 from datetime import timedelta
 from django.utils import timezone
 from registry.models import Environment, Release, System
-from registry.services.live import instances
-from registry.services.live.instances import Breaker, Counters, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Breaker, Counters, IntegrationReport
 from registry.monitoring import sampling
 from registry.monitoring.promises import storing
 now, calls, is_failing = timezone.now(), 1_000, bool(os.environ["IS_FAILING"])

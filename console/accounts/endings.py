@@ -18,9 +18,9 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters.redrives import jobs
 from registry.models import Membership, Person
+from registry.releases import schedules
 from registry.review import reviews
 from registry.services.accounts import delegations, grants, holdings, people, tokens
-from registry.services.live import schedules
 from registry.services.notifications import webhooks
 from registry.services.reorganising import requests
 

@@ -20,7 +20,7 @@ from registry.models.accounts import choices
 from registry.models.accounts.people import select_display_name
 from registry.models.authoring.integration_columns import select_main_value
 from registry.models.authoring.integration_filters import select_periods_on
-from registry.models.live.versions import load_live_versions
+from registry.models.releases.versions import load_live_versions
 from registry.support.days import parse_day
 
 MAX_COUNT = 1_000

@@ -21,8 +21,8 @@ from registry.authoring import lifecycle, review_dates
 from registry.models import Integration
 from registry.models.authoring.integration_columns import select_links
 from registry.models.live_periods import is_live, select_environment_names
+from registry.releases import retiring
 from registry.services import locks
-from registry.services.live import retiring
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TEMPLATE = "console/authoring/lifecycle.html"

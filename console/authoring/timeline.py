@@ -11,7 +11,7 @@ from django.db.models import OuterRef, Prefetch, QuerySet, Subquery
 from registry.authoring import verdicts
 from registry.design.diff import compare
 from registry.models import Environment, Integration, Override, Release, Review, Revision, Rollout, ScheduledRelease
-from registry.models.live.releases import ReleaseQuerySet
+from registry.models.releases.releases import ReleaseQuerySet
 
 MAX_MOMENTS = 25
 DEFERRED_FIELDS = ("document", "section_hashes", "findings", "justifications", "requirement")

@@ -30,9 +30,9 @@ from registry.monitoring.alerting.set_up import find_production
 from registry.monitoring.promises.evidence import load_evidence
 from registry.monitoring.promises.listing import fold, list_visible
 from registry.monitoring.promises.promise import Promise
+from registry.releases import effective_results
 from registry.review.obstacles import list_obstacles
 from registry.review.traffic import Traffic, load_traffic
-from registry.services.live import effective_results
 from registry.telemetry.estimates import Estimate
 
 OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)

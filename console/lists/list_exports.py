@@ -16,7 +16,7 @@ from console.requests import PageRequest
 from registry.exporting import csv_rows
 from registry.models import Integration, LivePeriod
 from registry.models.authoring.integration_filters import select_periods_on
-from registry.models.live.versions import load_live_versions
+from registry.models.releases.versions import load_live_versions
 from registry.support import streaming
 from registry.support.days import parse_day
 

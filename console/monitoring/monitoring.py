@@ -17,7 +17,7 @@ from registry.monitoring.promises.promise import State
 from registry.monitoring.promises.testing import judge_check
 from registry.monitoring.promql import ServerError
 from registry.monitoring.rendering import Subject
-from registry.services.live import pact_status
+from registry.releases import pact_status
 
 COLUMNS = {
     "count": ("Calls in the last hour", ""),

@@ -17,7 +17,7 @@ from registry.models import Environment, to_version
 from registry.monitoring import failed_tests
 from registry.monitoring.promises.promise import State
 from registry.monitoring.promises.testing import judge_result
-from registry.services.live import effective_results, pact_status, releases
+from registry.releases import effective_results, pact_status, releases
 
 
 @require_safe

@@ -19,7 +19,7 @@ from console.error_pages import get_status, list_problems
 from console.forms.numbers import parse_number
 from console.integration import subject
 from console.lists.listings import clean_param
-from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
+from console.releases.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import across, revisions
@@ -32,12 +32,12 @@ from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS
 from registry.design.writing import error_table
 from registry.models import Environment, Integration, Override, Person, Revision
+from registry.releases import releases
+from registry.releases.forecasts import forecast_approval
 from registry.review import quick_changes, real_calls
 from registry.review.traffic import load_traffic
 from registry.services import coverage
 from registry.services.accounts.identities import Identity
-from registry.services.live import releases
-from registry.services.live.forecasts import forecast_approval
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, DomainError, Invalid
 
@@ -221,7 +221,7 @@ def _render_page(
             "may_withdraw": permissions.may_withdraw(by, review),
             "typed_settings": [setting for setting in settings if setting.text != setting.initial],
         }
-        return render(request, "console/live/change_in_review.html", context, status=status)
+        return render(request, "console/releases/change_in_review.html", context, status=status)
     form = replace(form, served=_load_served_contract(integration, form))
     context |= form.build_context(problems, ("change_note",)) | _describe_change(integration, form, by)
     if current.may_change:

@@ -38,10 +38,10 @@ from registry.models import (
     Visit,
     to_version,
 )
+from registry.releases.forecasts import Forecast, forecast_approval
 from registry.review import real_calls, reviews, viewed
 from registry.review.traffic import load_kept_traffic, load_traffic
 from registry.services import coverage
-from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
 from registry.support.errors import DomainError, Invalid
 

@@ -23,11 +23,11 @@ from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
+from registry.releases.forecasts import forecast_approval
+from registry.releases.plans.plan import StalePlan
 from registry.review import real_calls, reviews
 from registry.review.traffic import load_traffic
 from registry.services.accounts.identities import Identity
-from registry.services.live.forecasts import forecast_approval
-from registry.services.live.plans.plan import StalePlan
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
 

@@ -38,11 +38,11 @@ from registry.models import (
     Revision,
     Role,
 )
+from registry.releases.forecasts import forecast_approval
 from registry.review import real_calls, reviews, submitting
 from registry.review.obstacles import list_obstacles
 from registry.review.traffic import load_traffic
 from registry.services import coverage, requirements
-from registry.services.live.forecasts import forecast_approval
 from registry.services.signers import list_signers
 from registry.support.errors import DomainError, Invalid, Stale
 

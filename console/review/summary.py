@@ -16,7 +16,7 @@ from registry.document.document_view import DocumentView
 from registry.document.pictures import message_picture, policy_picture
 from registry.document.reading.assembling import draw_document
 from registry.models import Review, Version, Visit
-from registry.services.live import own_urls
+from registry.releases import own_urls
 
 
 def build_context(

@@ -27,9 +27,9 @@ from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.websockets import to_socket_url
 from registry.models import Environment, InstanceReport, Integration, Release, System
-from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.models.monitoring import minutes
 from registry.models.monitoring.messages import load_consumption
+from registry.models.releases.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.review.traffic import load_traffic
 from registry.services.accounts import tokens
 

@@ -4,11 +4,11 @@ from typing import Any
 
 from django import template
 
-from registry.services.live.forecasts import Forecast
-from registry.services.live.plans import notes as plan_notes
-from registry.services.live.plans.notes import Note
-from registry.services.live.plans.plan import CONFIRMED, Plan
-from registry.services.live.plans.state import Action
+from registry.releases.forecasts import Forecast
+from registry.releases.plans import notes as plan_notes
+from registry.releases.plans.notes import Note
+from registry.releases.plans.plan import CONFIRMED, Plan
+from registry.releases.plans.state import Action
 
 register = template.Library()
 

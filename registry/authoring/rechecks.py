@@ -12,7 +12,8 @@ from registry.design.record.findings import Finding
 from registry.design.rules.calls import keyless_writes
 from registry.models import Event, Integration, Revision
 from registry.models.live_periods import is_live
-from registry.services import compared_contracts, locks
+from registry.releases import compared_contracts
+from registry.services import locks
 from registry.services.notifications import integration_notices
 
 MAX_UNCHECKED = timedelta(days=1)

@@ -1,7 +1,7 @@
 """Says what an approval does in the environments, in sentences that are equal for equal effects."""
 
-from registry.services.live.forecasts import Forecast
-from registry.services.live.plans.notes import list_notes
+from registry.releases.forecasts import Forecast
+from registry.releases.plans.notes import list_notes
 
 
 def describe_forecast(forecast: Forecast) -> list[str]:

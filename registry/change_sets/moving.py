@@ -10,11 +10,11 @@ from django.db.models import OuterRef, Subquery
 from registry.access import permissions
 from registry.change_sets import reading, runs
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Environment, Person, Release, Review, Revision
-from registry.models.live.releases import ReleaseQuerySet
-from registry.services.live.plans.loading import load_states, make_plans
-from registry.services.live.plans.notes import Note, list_notes
-from registry.services.live.plans.plan import Plan, to_confirmed
-from registry.services.live.plans.state import Action, Step
+from registry.models.releases.releases import ReleaseQuerySet
+from registry.releases.plans.loading import load_states, make_plans
+from registry.releases.plans.notes import Note, list_notes
+from registry.releases.plans.plan import Plan, to_confirmed
+from registry.releases.plans.state import Action, Step
 from registry.services.validation import clean_remark
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, NotAllowed

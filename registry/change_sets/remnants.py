@@ -7,8 +7,8 @@ from functools import cached_property
 from registry.change_sets import reading
 from registry.delivery.differences import SettingChange, find_repeated
 from registry.models import ChangeSet, ChangeSetEntry, Environment, Release, Revision
-from registry.services.live.plans.notes import Note, describe_kept_values, join_first_names
-from registry.services.live.plans.plan import Plan
+from registry.releases.plans.notes import Note, describe_kept_values, join_first_names
+from registry.releases.plans.plan import Plan
 from registry.support.page_paths import build_path
 
 

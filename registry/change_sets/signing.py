@@ -15,9 +15,9 @@ from registry.design.change_sets.summaries import Summary
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Severity
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Delegation, Person, Review, Role, SignOff, Thread
+from registry.releases.forecasts import forecast_approvals
 from registry.review import reviews
 from registry.services.accounts.identities import Identity
-from registry.services.live.forecasts import forecast_approvals
 from registry.support.errors import Conflict
 
 

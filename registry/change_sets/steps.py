@@ -14,10 +14,10 @@ from registry.design.change_sets.summaries import summarize
 from registry.design.record import DesignRecord, documents, labels, pointers
 from registry.design.record.findings import Finding, InvalidRecord, Severity
 from registry.models import ChangeSetEntry, Environment, Integration, Person, Release, Review, Revision, Role
+from registry.releases import releases
+from registry.releases.forecasts import forecast_approval
 from registry.review import grouping, reviews, submitting
 from registry.services import locks, requirements, signers
-from registry.services.live import releases
-from registry.services.live.forecasts import forecast_approval
 from registry.support.errors import Conflict
 
 

@@ -6,7 +6,7 @@ from registry.dead_letters.content.personal_fields import list_personal_fields
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
 from registry.models import Broker, DeadLetterSource, Environment, IndexedTopic, Integration, Revision
-from registry.services.live import releases
+from registry.releases import releases
 
 
 @dataclass(frozen=True, slots=True)

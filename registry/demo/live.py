@@ -10,8 +10,8 @@ from django.utils import timezone
 from registry.demo import files
 from registry.demo.clock import set_clock_back
 from registry.models import Environment, Integration, Person, Release, System
-from registry.services.live import instances, overrides, releases, schedules
-from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
+from registry.releases import instances, overrides, releases, schedules
+from registry.releases.instances import Breaker, Counters, IntegrationReport, Refusal
 
 
 def load_live_state(people: dict[str, Person]) -> None:

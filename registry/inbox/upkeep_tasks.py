@@ -21,7 +21,7 @@ from registry.models import (
     inbox,
 )
 from registry.models.authoring.stages import Stage
-from registry.services.live.promotions import find_undone_rollbacks
+from registry.releases.promotions import find_undone_rollbacks
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
 

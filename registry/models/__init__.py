@@ -41,12 +41,6 @@ from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
 from .file_deliveries import FileDelivery, FileExcuse, FileFeed, FileRun
 from .importing import ImportRun, SheetChoices
-from .live.instances import Instance, InstanceReport, SharedLimit
-from .live.overrides import Override
-from .live.promotions import PendingPromotion
-from .live.releases import Release, ReleaseCounter, ReleasedVersion
-from .live.rollouts import Rollout
-from .live.schedules import ScheduledRelease
 from .live_periods import LivePeriod
 from .monitoring.alerting import AlertingToken, Alertmanager, AlertTest, LoadedRoutes, LoadedRules, RuleReading
 from .monitoring.alerts import Alert
@@ -74,6 +68,12 @@ from .notices import Delivery, DeliveryAttempt, InboxWatch, Notice, Nudge, Webho
 from .organisation import Organisation, ReviewMode
 from .outbox import OutboxMessage
 from .pages import Page, count_capped, paginate, paginate_search, paginate_values
+from .releases.instances import Instance, InstanceReport, SharedLimit
+from .releases.overrides import Override
+from .releases.promotions import PendingPromotion
+from .releases.releases import Release, ReleaseCounter, ReleasedVersion
+from .releases.rollouts import Rollout
+from .releases.schedules import ScheduledRelease
 from .reorganisations import Handover, Reorganisation
 from .review.approval import ApprovalRule, Delegation
 from .review.obstacles import ReviewCheck

@@ -15,8 +15,8 @@ from .authoring.integrations import Integration
 from .authoring.revisions import Revision
 from .authoring.stages import is_unsigned_version, runs_unsigned
 from .catalog import System
-from .live.versions import SignedVersion, load_versions
 from .live_periods import LivePeriod
+from .releases.versions import SignedVersion, load_versions
 from .review.reviews import Role, SignOff
 from .sql import ExistsForRow
 

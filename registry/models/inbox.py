@@ -13,11 +13,11 @@ from .authoring.revisions import Contribution, Revision
 from .authoring.stages import Stage
 from .change_sets import ChangeSet
 from .dead_letters.sources import DeadLetterSource
-from .live.promotions import PendingPromotion
-from .live.releases import Release
-from .live.schedules import ScheduledRelease
 from .notices import Notice
 from .organisation import Organisation, ReviewMode
+from .releases.promotions import PendingPromotion
+from .releases.releases import Release
+from .releases.schedules import ScheduledRelease
 from .reorganisations import Reorganisation
 from .review.obstacles import ReviewCheck
 from .review.reviews import Review, SignOff

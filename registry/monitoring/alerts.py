@@ -14,8 +14,8 @@ from registry.models import Alert, Alertmanager, AlertTest, Environment, Integra
 from registry.models.monitoring.alerts import RETENTION
 from registry.monitoring.rendering.proof_rules import TEST_LABEL
 from registry.monitoring.server_readings import load_servers
+from registry.releases import safeguard
 from registry.services.audit import events
-from registry.services.live import safeguard
 from registry.support.errors import Conflict
 
 MAX_NAME_LENGTH = 300

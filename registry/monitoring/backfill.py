@@ -7,9 +7,9 @@ from itertools import pairwise
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import HealthPoint, Release, TrafficDay, TrafficMinute, TrafficSnapshot, TrafficTotal
-from registry.models.live.instances import TRAFFIC_RETENTION
 from registry.models.monitoring.days import find_first_day
 from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP, round_down
+from registry.models.releases.instances import TRAFFIC_RETENTION
 
 
 @dataclass(frozen=True, slots=True)

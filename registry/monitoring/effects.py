@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from registry.design.quantities.plurals import format_count
 from registry.models import Release
-from registry.models.live.instances import REPORT_EVERY_SECONDS
+from registry.models.releases.instances import REPORT_EVERY_SECONDS
 from registry.telemetry.current import WINDOW_S
 from registry.telemetry.reported import Minute, find_failing_since, read_minutes
 

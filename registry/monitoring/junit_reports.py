@@ -15,8 +15,8 @@ from registry.models import FailedTest, Integration, Person, System, Version
 from registry.monitoring import failed_tests, scenario_results
 from registry.monitoring.branches import NO_BRANCH, Branch, explain_ignored
 from registry.monitoring.scenario_results import ReportedResult
+from registry.releases.effective_results import hash_tests, summarize_names
 from registry.services import locks
-from registry.services.live.effective_results import hash_tests, summarize_names
 from registry.services.validation import Validator, mask_and_advise
 
 

@@ -11,8 +11,8 @@ from django.utils import timezone
 from registry.delivery.features import LAST_REPORT
 from registry.design.quantities.plurals import format_count
 from registry.models import Instance
-from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.models.monitoring.traffic import ProcessTotal
+from registry.models.releases.instances import REPORT_EVERY_SECONDS
 from registry.telemetry.current import MIN_EVIDENCE
 
 MAX_NAMES = 3

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from registry.models import Release
-from registry.services.live.safeguard import SUSPICION_WINDOW
+from registry.releases.safeguard import SUSPICION_WINDOW
 
 START_UNCERTAINTY = timedelta(minutes=1)
 """Calls are added up by the minute, so failures may have begun this much later. A short recovery isn't seen at all."""

@@ -24,12 +24,12 @@ from registry.models import (
     contacts,
     sql,
 )
-from registry.models.live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, TRAFFIC_RETENTION
 from registry.models.monitoring import minutes
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, SIGNED_PERCENT, Health, find_window_start, select_health
+from registry.models.releases.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, TRAFFIC_RETENTION
 from registry.monitoring import latest_calls, outage_changes, reported_timeouts
 from registry.monitoring.reported_timeouts import ReportedTimeouts
-from registry.services.live.safeguard import SUSPICION_WINDOW
+from registry.releases.safeguard import SUSPICION_WINDOW
 from registry.support.shortening import shorten, widen
 from registry.telemetry import reported
 from registry.telemetry.current import FAILING_SHARE, MIN_EVIDENCE, REFUSED_SHARE, SDK, Reading, is_failing_share

@@ -18,9 +18,9 @@ from registry.models.live_periods import is_live
 from registry.monitoring import scenario_results
 from registry.monitoring.scenario_results import ReportedResult
 from registry.outgoing import outgoing_http
+from registry.releases import pact_status
+from registry.releases.effective_results import hash_tests, load_version_results
 from registry.services.background import back_off
-from registry.services.live import pact_status
-from registry.services.live.effective_results import hash_tests, load_version_results
 from registry.support.errors import DomainError
 
 log = logging.getLogger(__name__)

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from django.utils import timezone
 
 from registry.models import sql
-from registry.models.live.instances import SILENT_AFTER
+from registry.models.releases.instances import SILENT_AFTER
 from registry.telemetry.current import WINDOW_S
 from registry.telemetry.expired_timeouts import FailedCalls
 

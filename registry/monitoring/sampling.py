@@ -8,10 +8,10 @@ from django.db.models import Exists, OuterRef, Subquery
 from django.utils import timezone
 
 from registry.models import Environment, HealthPoint, InstanceReport, Integration, Measurement, TelemetryServer
-from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import days
 from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.health_points import BUDGET_WINDOW, RETENTION_BY_STEP
+from registry.models.releases.instances import SILENT_AFTER
 from registry.monitoring.waiting_letters import WAITING
 from registry.telemetry.current import MIN_EVIDENCE, SDK
 

@@ -24,10 +24,10 @@ from registry.models import (
 )
 from registry.monitoring import failed_tests
 from registry.monitoring.branches import NO_BRANCH, Branch, explain_ignored
+from registry.releases import effective_results
+from registry.releases.effective_results import hash_tests, load_version_results
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.live import effective_results
-from registry.services.live.effective_results import hash_tests, load_version_results
 from registry.services.validation import Validator
 
 Outcome = Literal["passed", "failed"]

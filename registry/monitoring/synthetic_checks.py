@@ -32,9 +32,9 @@ from registry.models import (
     SyntheticCheckOutage,
 )
 from registry.monitoring import check_credentials
+from registry.releases import checked_versions
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.live import checked_versions
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict

@@ -27,7 +27,7 @@ from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.monitoring import probes, synthetic_checks
 from registry.monitoring.probes import Access, Result
 from registry.monitoring.probes.tokens import Issuer
-from registry.services.live import checked_versions
+from registry.releases import checked_versions
 
 BATCH = 100
 THREADS = 25

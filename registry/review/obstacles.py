@@ -8,7 +8,7 @@ from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.models import Environment
-from registry.models.live.releases import MAX_BODY_SIZE
+from registry.models.releases.releases import MAX_BODY_SIZE
 from registry.support.errors import Invalid
 
 

@@ -27,14 +27,14 @@ from registry.models import (
     Visit,
     to_version,
 )
+from registry.releases import checked_versions, effective_results, promotions
+from registry.releases.forecasts import Forecast, forecast_approval
+from registry.releases.plans.plan import StalePlan
 from registry.review import deprecations, grouping, pending, submitting, threads, traffic
 from registry.services import locks, obstacles, requirements
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity
 from registry.services.audit import events
-from registry.services.live import checked_versions, effective_results, promotions
-from registry.services.live.forecasts import Forecast, forecast_approval
-from registry.services.live.plans.plan import StalePlan
 from registry.services.notifications import draft_notices, lead_notices, review_notices
 from registry.services.validation import clean_text
 from registry.services.withholding import guards

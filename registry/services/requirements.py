@@ -32,8 +32,8 @@ from registry.models import (
     ScenarioResult,
     Tag,
 )
+from registry.releases.forecasts import forecast_approval
 from registry.services import signing_teams, system_index
-from registry.services.live.forecasts import forecast_approval
 
 SHORT_MINIMUMS = {Role.AUTHOR.value: 1, Role.APPROVER.value: 1}
 TAG_EVENTS = ("integration.tagged", "integration.untagged")

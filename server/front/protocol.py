@@ -16,7 +16,7 @@ from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol
 
 from api import ignored_params
 from api.etags import is_unchanged
-from api.live import access
+from api.releases import access
 from registry.delivery.snapshot import Grant, Scope
 from registry.delivery.wire import PreparedResponse, decode_chunks, encode_headers
 from server.front.large_responses import MIN_SIZE

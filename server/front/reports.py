@@ -7,8 +7,8 @@ from pydantic import ValidationError
 from pydantic_core import to_json
 from uvicorn._types import HTTPScope
 
-from api.live import access, report_bodies, report_shapes
-from api.live.report_bodies import is_clean_line
+from api.releases import access, report_bodies, report_shapes
+from api.releases.report_bodies import is_clean_line
 from registry.delivery.features import parse_features
 from registry.delivery.reports import MAX_CONTRACTS, IntegrationReport, Report, shorten_reason
 from registry.delivery.snapshot import Scope

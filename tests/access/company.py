@@ -32,7 +32,7 @@ from registry.models import (
     Team,
     Thread,
 )
-from registry.services.live import overrides
+from registry.releases import overrides
 from registry.support.sdk_packages import list_packages
 from tests import database, letters, sample_data, states
 

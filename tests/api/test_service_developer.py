@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from api.live.shapes import ContractSettings
+from api.releases.shapes import ContractSettings
 from registry.design.record.policy import LIVE_PARTS
-from registry.formats.dialects.base import WAIT_SETTINGS
 from registry.models import Integration, Release
+from registry.releases.dialects.base import WAIT_SETTINGS
 from tests.api.conftest import TokenFactory
 
 DOCS = Path(__file__).parents[2] / "docs"

@@ -5,10 +5,10 @@ from urllib.parse import quote
 
 from registry.authoring import rechecks, surveys
 from registry.exporting import EXPORTERS
-from registry.formats.dialects import DIALECTS
 from registry.models import System
 from registry.monitoring.observations import comparing
 from registry.monitoring.rendering import RENDERINGS
+from registry.releases.dialects import DIALECTS
 from registry.review import reminders
 from registry.services import obstacles, outbox
 from registry.services.accounts import tokens

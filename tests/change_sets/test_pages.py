@@ -17,11 +17,11 @@ from registry.models import (
     SignOff,
     System,
 )
+from registry.releases import overrides
 from registry.review import reviews
 from registry.services import obstacles
 from registry.services.background import acting
 from registry.services.catalog import entries
-from registry.services.live import overrides
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells

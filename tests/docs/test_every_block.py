@@ -7,7 +7,7 @@ from tests.docs import checked_blocks, command_checks
 from tests.docs.blocks import BLOCKS, find_block, split_commands
 
 TESTED_ELSEWHERE = {
-    "tests/api/live/envoy.py": [find_block("services/generated-files.md", "dynamic_resources")],
+    "tests/api/releases/envoy.py": [find_block("services/generated-files.md", "dynamic_resources")],
     "tests/api/test_service_developer.py": [find_block("services/rest.md", "def follow(")],
     "tests/registry/exporting/test_pact.py": [find_block("services/test.md", "Verifier")],
     "tests/sdk/graphql/test_stock_clients.py": [block for block in BLOCKS if block.page == "design/graphql.md"],

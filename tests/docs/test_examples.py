@@ -14,9 +14,9 @@ from registry.dead_letters.content import conventions, envelopes, personal_field
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record import documents
 from registry.models import Environment, Event
+from registry.releases import releases
 from registry.services.accounts import tokens
 from registry.services.audit import webhook_queue
-from registry.services.live import releases
 from tests import letters
 from tests.api.conftest import client_for as client_for
 from tests.console.authoring.samples import second as second

@@ -17,7 +17,7 @@ OTHER_MEANINGS = re.compile(
 )
 READ_BY_PROGRAMS = (
     # Exported files
-    "registry/formats/dialects/",
+    "registry/releases/dialects/",
     "registry/review/evidence_files/",
     "registry/monitoring/rendering/",
     "registry/review/evidence.py",
@@ -75,7 +75,7 @@ def test_a_word_in_a_template_is_told_from_a_name(source, words):
 
 def test_a_message_is_told_from_a_docstring():
     tree = ast.parse('"""What is in force."""\nmessage = f"{name} serves {version}."\nkind = "served"')
-    assert find_in_module("console/live.py", tree) == ["serves"]
+    assert find_in_module("console/releases.py", tree) == ["serves"]
 
 
 @pytest.mark.long("authoring")

@@ -10,8 +10,8 @@ from playwright.sync_api import Page, expect
 from registry.demo import files
 from registry.models import Environment, Override, Person, Release, Review, System
 from registry.monitoring import sampling
-from registry.services.live import instances
-from registry.services.live.instances import Breaker, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Breaker, IntegrationReport
 
 pytestmark = [pytest.mark.browser, pytest.mark.long("browser")]
 OVERVIEW = "/integrations/orders-to-payments/"

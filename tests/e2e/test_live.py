@@ -13,7 +13,7 @@ from playwright.sync_api import Browser, Page, expect
 from registry.demo import files
 from registry.demo.live import report_instances
 from registry.models import Environment, Integration, Override, Person
-from registry.services.live import releases
+from registry.releases import releases
 from tests.e2e.conftest import WatchedContext
 from tests.fleet import Fleet
 

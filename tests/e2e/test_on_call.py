@@ -8,7 +8,7 @@ from django.utils import timezone
 from playwright.sync_api import expect
 
 from registry.dead_letters.brokers import BrokerMessage
-from registry.services.live.instances import Counters
+from registry.releases.instances import Counters
 from tests import letters
 from tests.e2e.sessions import open_as
 from tests.e2e.streams import design_document as design_document

@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.console.review.releases import REVIEW, SIGN, roll_back, start_draft, submit
 from tests.e2e.conftest import give_session
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 
 pytestmark = pytest.mark.browser
 

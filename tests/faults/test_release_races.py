@@ -23,11 +23,11 @@ from registry.models import (
     Revision,
     ScheduledRelease,
 )
+from registry.releases import overrides, releases, schedules
 from registry.review import submitting
 from registry.services.audit import integrity
-from registry.services.live import overrides, releases, schedules
 from tests.faults.racing import Race, make_signing, name_outcomes, race
-from tests.registry.services.live.live_steps import PATCH
+from tests.registry.releases.live_steps import PATCH
 
 pytestmark = [pytest.mark.faults, pytest.mark.long("kills")]
 

@@ -6,8 +6,8 @@ from importlib import import_module
 import pytest
 
 from registry.change_sets import moving, runs
+from registry.releases import releases
 from registry.services.background import acting
-from registry.services.live import releases
 from tests import database
 from tests.registry.change_sets.samples import production as production
 from tests.registry.change_sets.samples import staged as staged

@@ -12,9 +12,9 @@ from registry.design.record.base import Trait, list_fields_with
 from registry.models import Environment, Integration, Notice, Organisation, Person, Review, Revision, to_version
 from registry.monitoring import scenario_results
 from registry.monitoring.gates import release_checks
+from registry.releases import releases
 from registry.review import approvals, reviews
 from registry.services import requirements
-from registry.services.live import releases
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Invalid

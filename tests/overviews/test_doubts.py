@@ -15,8 +15,8 @@ from registry.monitoring import sampling
 from registry.monitoring.observations import comparing
 from registry.monitoring.promises import listing, storing
 from registry.monitoring.promises.evidence import load_evidence
+from registry.releases.instances import Counters
 from registry.services.accounts import tokens
-from registry.services.live.instances import Counters
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.monitoring.alerting import versions

@@ -15,7 +15,7 @@ from registry.file_deliveries.folders import Listing
 from registry.models import Event, FileExcuse, FileRun, Integration, Person, Release, SyntheticCheck, System
 from registry.monitoring import synthetic_checks
 from registry.monitoring.promises import storing
-from registry.services.live import releases
+from registry.releases import releases
 from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import sign_in, text
 from tests.overviews.clearing import Clearing, list_notified

@@ -23,9 +23,9 @@ from registry.models import (
 )
 from registry.monitoring import call_results, sampling, scenario_results
 from registry.monitoring.promises import storing
+from registry.releases import checked_versions
 from registry.services.accounts import tokens
 from registry.services.catalog import entries
-from registry.services.live import checked_versions
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in

@@ -25,8 +25,8 @@ from registry.monitoring.gates import release_checks
 from registry.monitoring.gates.checks import is_possible
 from registry.monitoring.promises import evidence, listing, storing
 from registry.monitoring.promises.promise import Kind, Promise, State, Step
+from registry.releases import overrides
 from registry.services.accounts import tokens
-from registry.services.live import overrides
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.console.monitoring.problems.firing import create_alert

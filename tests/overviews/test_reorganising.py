@@ -25,11 +25,11 @@ from registry.models import (
     System,
     Team,
 )
+from registry.releases import releases
 from registry.review import reviews
 from registry.services import obstacles
 from registry.services.accounts import machines, people, tokens
 from registry.services.catalog import entries
-from registry.services.live import releases
 from registry.services.reorganising import rights as named_rights
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data, states

@@ -35,7 +35,7 @@ EXTRA_MODULES = (
     *("amqp", "boto3", "confluent_kafka", "cryptography.hazmat.primitives.asymmetric.ed25519", "django.contrib.admin"),
     *("django.db.migrations", "httpx", "hypothesis.strategies", "nats", "pika", "pydantic.main", "requests"),
     *(
-        "registry.formats.dialects",
+        "registry.releases.dialects",
         "registry.design.diff",
         "registry.exporting",
         "registry.importers",

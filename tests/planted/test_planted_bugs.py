@@ -84,7 +84,7 @@ BUGS = {
         races=400,
     ),
     "a sequence as the number of a release": Bug(
-        "registry/services/live/plans/applying.py",
+        "registry/releases/plans/applying.py",
         "ReleaseCounter.objects.select_for_update().get_or_create(",
         "ReleaseCounter.objects.get_or_create(",
         ("tests/faults/test_races.py::test_concurrent_approvals_get_release_numbers_without_gaps",),

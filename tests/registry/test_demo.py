@@ -45,9 +45,9 @@ from registry.models import (
 )
 from registry.models.monitoring import history, minutes
 from registry.monitoring import sampling
+from registry.releases import board, instances
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
-from registry.services.live import board, instances
 from tests.letters import count_imbalance
 
 pytestmark = pytest.mark.long("servers")

@@ -133,7 +133,7 @@ def collect_value_names() -> dict[str, Iterable[str]]:
     """Return the names that programs use as values: problem types, events, formats and dialects."""
     from api.problems import KINDS as problems
     from registry.exporting import EXPORTERS
-    from registry.formats.dialects import DIALECTS
+    from registry.releases.dialects import DIALECTS
 
     events = importlib.import_module("registry.services.audit.webhook_queue").KINDS
     return {

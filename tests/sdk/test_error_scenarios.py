@@ -25,7 +25,7 @@ from integration_registry import BearerToken, CircuitOpen, Integration, schema
 from sdk_contract.provider import Provider, Reply
 
 from registry.models import Environment, Instance
-from registry.services.live import overrides
+from registry.releases import overrides
 from tests import sample_data
 from tests.database import owner_url
 from tests.sdk.conftest import ENVIRONMENT, SLUG, Change, wait_until

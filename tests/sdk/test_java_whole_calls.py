@@ -10,7 +10,7 @@ import pytest
 from sdk_contract.cases.reports import LATENCY_BUCKETS_MS
 from sdk_contract.registry import TOKEN, Registry
 
-from api.live.report_shapes import InstanceReport
+from api.releases.report_shapes import InstanceReport
 from tests.sdk.java_programs import SPRING_CLOUD_BY_BOOT, compile_program
 
 pytestmark = pytest.mark.long("sdks")

@@ -8,7 +8,7 @@ from integration_registry.settings import ErrorRow, parse_defaults
 
 from registry.delivery.document import compile_settings
 from registry.design.record import documents, error_rows, policy
-from registry.models.live import releases
+from registry.models.releases import releases
 from tests.sample_data import build_document
 
 PARTS: dict[str, type[Any]] = {

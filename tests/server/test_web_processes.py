@@ -8,7 +8,7 @@ import httpx
 import pytest
 
 from registry.models import Environment, Override
-from registry.services.live import overrides, releases
+from registry.releases import overrides, releases
 from server.launching.ports import find_free_port
 from tests.server.sites import Site, is_up, wait_until
 

@@ -27,7 +27,7 @@ PATHS_BY_GROUP = {
         "registry/monitoring/rendering/**",
         "registry/delivery/**",
     ),
-    "releases": (f"{ANY_LAYER}/{{delivery,gates,live}}/**", "registry/formats/dialects/**"),
+    "releases": (f"{ANY_LAYER}/{{delivery,gates,live}}/**", "registry/releases/dialects/**"),
     "review": (f"{ANY_LAYER}/{{change_sets,comparisons,review}}/**", "registry/review/evidence_files/**"),
     "refusals": ("registry/{services,access,dead_letters}/**",),
     "sweeps": (
@@ -46,7 +46,7 @@ PATHS_BY_GROUP = {
         "registry/dead_letters/{collection,failure_headers,redrives}/**",
         "tests/tools/{consumers,kafka}/**",
     ),
-    "sdks": ("{sdk,registry/delivery,api/live,server/front}/**",),
+    "sdks": ("{sdk,registry/delivery,api/releases,server/front}/**",),
     "consumers": ("sdk/**", "templates/console/set_up/**", "tests/tools/kafka/**"),
     "hosts": ("{sdk,api/guide,tests/tools/hosts}/**", "api/openapi*.py"),
     "examples": ("sdk/**",),

@@ -23,7 +23,7 @@ FEATURE_FOLDER = re.compile(r"tests/(api|console|registry/services|registry)/\w+
 MAIN_JOB = (
     "tests/console/document/test_typed_values.py",
     "tests/console/review/test_quick_change.py",
-    "tests/api/live/test_signed_settings.py",
+    "tests/api/releases/test_signed_settings.py",
     "tests/console/dead_letters/test_retry_dialog.py",
     "tests/registry/dead_letters/redrives/test_sending.py",
 )

@@ -65,12 +65,12 @@ PROGRAM_FOLDERS = (
 QUICK_FOLDERS = (
     # Rights, signing, releasing, serving and redriving, where a fault does the most harm.
     "tests/access/",
-    "tests/api/live/",
+    "tests/api/releases/",
     "tests/registry/dead_letters/redrives/",
     "tests/registry/delivery/",
-    "tests/registry/services/live/",
+    "tests/registry/releases/",
     "tests/registry/review/",
-    "tests/releasing/",
+    "tests/registry/releases/sequences/",
     # Calculations, which cost little because they need no database.
     "tests/registry/design/",
     "tests/registry/formats/",

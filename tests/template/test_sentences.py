@@ -16,7 +16,7 @@ from bs4 import BeautifulSoup
 from integration_registry import CircuitOpen, LimitReached, OfflineRegistry, calls, for_grpc
 from integration_registry.settings import parse_defaults
 
-from console.live.release_comparison import apply_override
+from console.releases.release_comparison import apply_override
 from registry.delivery.document import compile_settings
 from registry.design.diff import assess
 from registry.design.record import documents, retried_failures
@@ -24,10 +24,10 @@ from registry.design.rules import check
 from registry.importers.base import ImportOptions
 from registry.importers.documents import design_document as importer
 from registry.models import Integration, Override, Release, Revision
-from registry.services.live import overrides
-from registry.services.live.plans.loading import load_plan
-from registry.services.live.plans.notes import list_notes
-from registry.services.live.plans.state import Action, Step
+from registry.releases import overrides
+from registry.releases.plans.loading import load_plan
+from registry.releases.plans.notes import list_notes
+from registry.releases.plans.state import Action, Step
 from registry.telemetry.call_effects import list_changes
 from server.places import PROJECT
 from tests.console.browsing import sign_in, text

@@ -20,7 +20,7 @@ from registry.design.record.sla import ServiceLevels
 from registry.models import Alert, Environment, Integration, Release
 from registry.models.monitoring import history
 from registry.models.monitoring.history import MEASURES, PERIODS
-from registry.services.live.safeguard import VERSION_CHANGING_KINDS
+from registry.releases.safeguard import VERSION_CHANGING_KINDS
 from registry.support.shortening import shorten
 
 MAX_MARKS = 50

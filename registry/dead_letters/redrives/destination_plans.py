@@ -25,7 +25,7 @@ from registry.dead_letters.redrives.selector import Selector, limit_duration
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, Person
-from registry.services.live.board import Breaker
+from registry.releases.board import Breaker
 
 MAX_LETTERS = 100_000
 """The maximum number of messages in one redrive."""

@@ -20,8 +20,8 @@ from registry.design.record.contracts import Contract
 from registry.design.record.error_rows import ErrorRow
 from registry.design.record.topics import Topic
 from registry.models import DeadLetterSource, RedriveJob, Release, SourceDestination
-from registry.services.live import board, releases
-from registry.services.live.board import Breaker
+from registry.releases import board, releases
+from registry.releases.board import Breaker
 
 NO_RETRY = frozenset({"fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate"})
 """Actions in an error table that mean that retrying the unchanged message is useless."""

@@ -12,7 +12,7 @@ from registry.dead_letters.redrives import recovery
 from registry.design.quantities.plurals import format_count
 from registry.management.base import RegistryCommand
 from registry.models import Person
-from registry.services.live import releases
+from registry.releases import releases
 from registry.support.errors import DomainError
 
 

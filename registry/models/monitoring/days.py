@@ -16,7 +16,7 @@ from registry.telemetry.summary import Buckets
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment, System
-from ..live.instances import InstanceReport
+from ..releases.instances import InstanceReport
 from .traffic import DayOfCalls, TrafficDay, UnservedDay
 
 KEPT_DAYS = 7

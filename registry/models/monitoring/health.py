@@ -15,7 +15,7 @@ from registry.telemetry.current import SDK, WINDOW_S, Doubt, Reading, add_up, ch
 
 from ..authoring.integrations import REPORTING_WINDOW, Integration
 from ..catalog import Environment
-from ..live.instances import IS_COUNTED_BREAKER, REPORT_EVERY_SECONDS
+from ..releases.instances import IS_COUNTED_BREAKER, REPORT_EVERY_SECONDS
 from ..sql import Sql
 from .health_points import round_down
 

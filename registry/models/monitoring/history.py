@@ -20,7 +20,7 @@ from registry.telemetry.wording import format_percentile, format_period
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment
-from ..live.releases import Release
+from ..releases.releases import Release
 from ..sql import Sql
 from . import minutes
 from .health import SAMPLED_WITHIN

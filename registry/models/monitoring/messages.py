@@ -13,7 +13,7 @@ from registry.delivery.reports import MessageCounts
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment
-from ..live.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, Instance
+from ..releases.instances import REPORT_EVERY_SECONDS, SILENT_AFTER, Instance
 from .traffic import ProcessTotal
 
 COUNTED_PERIOD = timedelta(hours=24)

@@ -6,7 +6,7 @@ from registry.design.alerts.routes import can_page_in, plan_alerts
 from registry.monitoring.alerting.evidence import load_evidence
 from registry.monitoring.alerting.routing import describe_missing_secret, remove_namespace
 from registry.monitoring.server_readings import explain_unread
-from registry.services.live.plans.plan import Plan
+from registry.releases.plans.plan import Plan
 
 
 def list_warnings(plan: Plan) -> list[str]:

@@ -19,8 +19,8 @@ from registry.monitoring.promises.situation import Situation
 from registry.monitoring.promises.testing import judge_check, name_check_problem
 from registry.monitoring.queue_states import QueueState
 from registry.monitoring.server_readings import explain_unread, load_servers
-from registry.services.live.plans.plan import build_overlay
-from registry.services.live.plans.state import EnvironmentState
+from registry.releases.plans.plan import build_overlay
+from registry.releases.plans.state import EnvironmentState
 from registry.telemetry.current import Doubt, Proof, Reading
 
 HOUR = timedelta(hours=1)

@@ -14,12 +14,12 @@ from registry.monitoring.gates.health_checks import check_health
 from registry.monitoring.promises.promise import State
 from registry.monitoring.promises.situation import Situation, load_row
 from registry.monitoring.promises.testing import judge_result
-from registry.services.live import board, effective_results, pact_status, releases
-from registry.services.live.plans import notes, obstacles, risks
-from registry.services.live.plans.loading import load_plan
-from registry.services.live.plans.plan import Plan
-from registry.services.live.plans.risks import list_missing_urls
-from registry.services.live.plans.state import Action, EnvironmentState, Step
+from registry.releases import board, effective_results, pact_status, releases
+from registry.releases.plans import notes, obstacles, risks
+from registry.releases.plans.loading import load_plan
+from registry.releases.plans.plan import Plan
+from registry.releases.plans.risks import list_missing_urls
+from registry.releases.plans.state import Action, EnvironmentState, Step
 from registry.telemetry.current import Proof
 
 RENAMED_TEST_ADVICE = (

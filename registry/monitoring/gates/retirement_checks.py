@@ -18,8 +18,8 @@ from registry.models.monitoring.observations import DETOUR
 from registry.monitoring import queue_states
 from registry.monitoring.gates.checks import Check, check_requirement
 from registry.monitoring.queue_counts import QUEUE
-from registry.services.live import retiring
-from registry.services.live.plans import obstacles
+from registry.releases import retiring
+from registry.releases.plans import obstacles
 from registry.telemetry.instrumentation import LABELS
 
 HOUR = timedelta(hours=1)

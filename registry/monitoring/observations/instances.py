@@ -9,7 +9,7 @@ from datetime import datetime
 from django.db.models import F
 
 from registry.models import InstanceReport, Measurement, Rollout, TelemetryServer
-from registry.models.live.instances import SILENT_AFTER
+from registry.models.releases.instances import SILENT_AFTER
 from registry.monitoring.promql import Client, QueryError
 from registry.telemetry.instrumentation import INSTANCE_LABELS, Measure, Source
 from registry.telemetry.outcomes import FAILURES

@@ -16,7 +16,7 @@ from registry.monitoring.alerting import verdicts
 from registry.monitoring.alerting.states import AlertState
 from registry.monitoring.promises.evidence import Evidence
 from registry.monitoring.promises.promise import Kind, Promise, State, Step
-from registry.services.live.safeguard import CRITICAL
+from registry.releases.safeguard import CRITICAL
 from registry.support.page_paths import build_path
 
 SOURCE = "Prometheus and Alertmanager"

@@ -25,16 +25,16 @@ from registry.models import (
     SyntheticCheck,
     sql,
 )
-from registry.models.live.instances import SILENT_AFTER
 from registry.models.monitoring import history
 from registry.models.monitoring.health import Health, select_health
 from registry.models.monitoring.messages import Consumption, RunningConsumers, load_consumption, load_running_consumers
+from registry.models.releases.instances import SILENT_AFTER
 from registry.monitoring import designs
 from registry.monitoring.alerting import evidence as alerting
 from registry.monitoring.alerting.states import AlertState, check_alerts, count_unsigned_alerts
 from registry.monitoring.promises.promise import Kind
 from registry.monitoring.queue_counts import QUEUE
-from registry.services.live import board, effective_results
+from registry.releases import board, effective_results
 from registry.support.page_paths import build_path
 from registry.telemetry.current import SDK, Reading
 

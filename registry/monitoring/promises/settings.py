@@ -12,7 +12,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.message_retries import find_contract_with_retries, list_retried_topics
 from registry.monitoring.promises.evidence import Evidence
 from registry.monitoring.promises.promise import Kind, Promise, State, Step
-from registry.services.live.own_urls import name_instances
+from registry.releases.own_urls import name_instances
 
 SILENT = "No instance reports any more"
 PARTS = {"timeouts": "timeouts", "retry": "retries", "circuit_breaker": "breaker", "rate_limit": "limits"}

@@ -13,7 +13,7 @@ from django.utils import timezone
 
 from registry.delivery.uptake import GRACE_PERIOD
 from registry.models import Environment, Integration, Judgement, LivePeriod, StoredCondition, sql
-from registry.models.live.instances import SILENT_AFTER
+from registry.models.releases.instances import SILENT_AFTER
 from registry.monitoring.promises import files, listing
 from registry.monitoring.promises.condition import Condition, to_condition
 from registry.monitoring.promises.evidence import Evidence, load_evidence

@@ -10,7 +10,7 @@ from registry.exporting import pact
 from registry.models import Environment, ScenarioResult, SyntheticCheck
 from registry.monitoring.promises.evidence import Evidence
 from registry.monitoring.promises.promise import Kind, Promise, State, Step
-from registry.services.live.effective_results import MAX_RESULT_AGE, EffectiveResult
+from registry.releases.effective_results import MAX_RESULT_AGE, EffectiveResult
 
 
 def check_synthetic_checks(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import httpx
 import pytest
 
-from registry.services.live import releases
+from registry.releases import releases
 from tests.server.front.conftest import Reader, build_request, wait_until
 
 pytestmark = pytest.mark.programs

@@ -10,7 +10,7 @@ from django.urls import reverse
 from api.monitoring.badge import draw
 from registry.models import Integration, Person
 from registry.monitoring import badges
-from registry.services.live import overrides
+from registry.releases import overrides
 from tests.console.browsing import sign_in
 from tests.sample_data import Catalog
 

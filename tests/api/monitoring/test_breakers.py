@@ -7,8 +7,8 @@ from django.test import Client
 from django.utils import timezone
 
 from registry.models import Integration, TrafficMinute
-from registry.services.live import instances
-from registry.services.live.instances import Breaker, BreakerState, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Breaker, BreakerState, IntegrationReport
 from tests.api.monitoring.scraping import scrape_metrics
 from tests.sample_data import Catalog
 

@@ -8,8 +8,8 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration
-from registry.services.live import instances
-from registry.services.live.instances import Breaker, BreakerState, Counters, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Breaker, BreakerState, Counters, IntegrationReport
 from tests.api.monitoring.scraping import scrape_metrics
 from tests.sample_data import Catalog
 

@@ -6,8 +6,8 @@ from django.test import Client
 from console.authoring import timeline
 from registry.authoring import revisions
 from registry.models import Environment, Integration, Person, Review, Revision
+from registry.releases import overrides, releases
 from registry.review import submitting
-from registry.services.live import overrides, releases
 from tests import sample_data
 from tests.console.authoring.samples import Signs
 from tests.console.authoring.samples import second as second
@@ -15,7 +15,7 @@ from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, parse, read_text
 from tests.drafts import save_section
 from tests.queries import QueryLimit
-from tests.registry.services.live.live_steps import PATCH
+from tests.registry.releases.live_steps import PATCH
 
 BASE = "/integrations/orders-to-payments"
 HISTORY, RESTORE = f"{BASE}/changes/", f"{BASE}/restore/"

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.authoring import lifecycle
 from registry.models import Event, Integration, Notice, Person
-from registry.services.live import instances
+from registry.releases import instances
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps
 from tests.console.browsing import edit, form, text

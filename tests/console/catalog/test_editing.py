@@ -10,10 +10,10 @@ from django.urls import reverse
 
 from registry.authoring import integrations, revisions
 from registry.models import Environment, Integration, Person, Review, System, Team
+from registry.releases import releases
 from registry.review import submitting
 from registry.services.accounts import tokens
 from registry.services.catalog import entries as catalogs
-from registry.services.live import releases
 from tests import sample_data
 from tests.console import browsing, marks
 from tests.console.browsing import text

@@ -7,8 +7,8 @@ from registry.authoring import revisions
 from registry.delivery import document as delivery
 from registry.design.record import documents
 from registry.exporting import EXPORTERS
-from registry.formats.dialects import DIALECTS
 from registry.models import Release, System
+from registry.releases.dialects import DIALECTS
 from registry.services.accounts import tokens
 from tests import states
 from tests.console.browsing import text

@@ -3,7 +3,7 @@
 import pytest
 from django.template import engines
 
-from console.live import settings_table
+from console.releases import settings_table
 from registry.delivery.differences import compare_settings
 from registry.delivery.document import compile_settings
 from registry.demo.files import load_stories

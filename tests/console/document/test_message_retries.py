@@ -7,8 +7,8 @@ from registry.design.diff.consequences import assess
 from registry.design.record import DesignRecord
 from registry.importers.documents.settings import parse_message_retry
 from registry.models import Release, Role
+from registry.releases import releases
 from registry.review import reviews, submitting
-from registry.services.live import releases
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, PlainForm, Window, load_revision, parse, store
 from tests.consumed_topic import RETRY, TOPIC, build_consumer_document

@@ -5,7 +5,7 @@ import pytest
 from registry.delivery.shares import USUAL_BURST
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 
 
 @pytest.mark.long("document")

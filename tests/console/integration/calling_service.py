@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.monitoring import sampling
-from registry.services.live.instances import Counters
+from registry.releases.instances import Counters
 from tests import sample_data
 from tests.console.browsing import sign_in
 from tests.console.marks import read, read_figures

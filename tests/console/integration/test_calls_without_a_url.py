@@ -7,8 +7,8 @@ from django.utils import timezone
 
 from registry.models import Environment, Integration, System
 from registry.monitoring.gates import release_checks
-from registry.services.live import instances
-from registry.services.live.instances import Counters, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Counters, IntegrationReport
 from tests.console.browsing import sign_in
 from tests.console.marks import read
 from tests.monitoring.alerting import versions

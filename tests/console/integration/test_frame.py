@@ -6,7 +6,7 @@ import pytest
 
 from registry.models import Environment
 from registry.monitoring.promises import storing
-from registry.services.live import overrides
+from registry.releases import overrides
 from tests.console.browsing import sign_in
 from tests.console.integration.calling_service import OVERVIEW
 from tests.console.integration.calling_service import design_document as design_document

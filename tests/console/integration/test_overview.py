@@ -12,8 +12,8 @@ from registry.design.record.contracts import Contract
 from registry.document.pictures import policy_picture
 from registry.models import Environment, HealthPoint, System
 from registry.monitoring import sampling
-from registry.services.live import instances
-from registry.services.live.instances import Breaker, Counters, IntegrationReport
+from registry.releases import instances
+from registry.releases.instances import Breaker, Counters, IntegrationReport
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_figures, select

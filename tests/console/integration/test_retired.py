@@ -4,8 +4,8 @@ import pytest
 
 from registry.authoring import lifecycle, revisions
 from registry.models import Person
+from registry.releases import overrides
 from registry.services.accounts import tokens
-from registry.services.live import overrides
 from tests.console.browsing import form, sign_in, text
 from tests.reporting import SLUG, send_report
 

@@ -11,7 +11,7 @@ from registry.delivery.reports import LATENCY_BUCKETS_MS, WholeCalls
 from registry.models import Observation, TrafficDay
 from registry.models.monitoring import days
 from registry.monitoring import sampling
-from registry.services.live import instances
+from registry.releases import instances
 from registry.telemetry.counted_calls import add_up
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision, parse, read_text, start

@@ -4,8 +4,8 @@ import json
 
 from registry.authoring import revisions
 from registry.models import Integration, Release
+from registry.releases import releases
 from registry.review import submitting
-from registry.services.live import releases
 
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW, SIGN = f"{BASE}/submit/", f"{BASE}/review/", f"{BASE}/review/sign/approver/"

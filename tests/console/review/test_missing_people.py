@@ -8,7 +8,7 @@ import pytest
 from registry.access import permissions
 from registry.authoring import lifecycle
 from registry.models import Environment, Event, Integration, Notice, Organisation, Person, Team
-from registry.services.live import overrides
+from registry.releases import overrides
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, markup, sign_in, text

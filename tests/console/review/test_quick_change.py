@@ -9,12 +9,12 @@ from django.test import Client
 
 from registry.authoring import revisions
 from registry.models import Environment, Event, Integration, Override, Person, Release, Review, Revision, SignOff
-from registry.services.live import overrides, releases
+from registry.releases import overrides, releases
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 
 pytestmark = pytest.mark.quick
 

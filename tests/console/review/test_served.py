@@ -9,13 +9,13 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Environment, Event, Integration, Release, Review, Revision, ScheduledRelease, SignOff
-from registry.services.live import overrides, releases, rollouts, schedules
+from registry.releases import overrides, releases, rollouts, schedules
 from tests.console import marks
 from tests.console.browsing import form, markup, text
 from tests.console.review.releases import BASE, REVIEW, SIGN, SUBMIT, roll_back, start_draft, submit
 from tests.fleet import Fleet
 from tests.queries import QueryLimit
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.slow

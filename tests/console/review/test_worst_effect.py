@@ -4,8 +4,8 @@ import pytest
 
 from registry.authoring import revisions
 from registry.delivery.reports import WholeCalls
+from registry.releases.instances import Counters
 from registry.review import submitting
-from registry.services.live.instances import Counters
 from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG, send_report
 

@@ -6,7 +6,7 @@ import pytest
 from django.utils import timezone
 from django.utils.html import strip_tags
 
-from console.live import settings_table
+from console.releases import settings_table
 from console.templatetags import formatting
 from registry.design.definitions import properties
 from registry.design.record import documents

@@ -27,10 +27,10 @@ from registry.models import (
     TelemetryServer,
     Webhook,
 )
+from registry.releases import pact_status
 from registry.services import outbox
 from registry.services.audit import events
 from registry.services.background import heartbeats, queues
-from registry.services.live import pact_status
 from registry.support import sealing
 from server.launching.processes import spawn, stop
 from server.supervise import PROCESSES

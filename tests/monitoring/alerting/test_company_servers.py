@@ -14,7 +14,7 @@ from registry.monitoring import paging
 from registry.monitoring.promises import storing
 from registry.monitoring.promises.evidence import load_evidence
 from registry.monitoring.promises.listing import check_promises
-from registry.services.live.instances import Breaker, Counters
+from registry.releases.instances import Breaker, Counters
 from tests.console import browsing
 from tests.monitoring.alerting import versions
 from tests.monitoring.alerting.servers import wait_for

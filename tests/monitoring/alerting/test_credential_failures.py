@@ -14,9 +14,9 @@ from sdk_contract.provider import Provider
 from registry import tasks
 from registry.authoring import integrations
 from registry.models import Instance, Notice, System, TrafficMinute, TrafficTotal
+from registry.releases import instances
+from registry.releases.instances import Counters, IntegrationReport
 from registry.services.accounts import tokens
-from registry.services.live import instances
-from registry.services.live.instances import Counters, IntegrationReport
 from tests import sample_data, states
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, select

@@ -19,9 +19,9 @@ from registry.monitoring.promises import storing
 from registry.monitoring.promises.evidence import load_evidence
 from registry.monitoring.promises.listing import check_promises, list_visible
 from registry.monitoring.rendering.proof_rules import LOADED_RULES
+from registry.releases import overrides
+from registry.releases.instances import Breaker, Counters
 from registry.services.accounts import tokens
-from registry.services.live import overrides
-from registry.services.live.instances import Breaker, Counters
 from tests import letters
 from tests.console import browsing
 from tests.console.marks import read_rows, select

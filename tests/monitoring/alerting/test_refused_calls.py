@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from registry.monitoring.gates import release_checks
 from registry.monitoring.gates.checks import is_possible
-from registry.services.live.instances import Counters
+from registry.releases.instances import Counters
 from tests.api.monitoring.scraping import scrape_metrics
 from tests.console.browsing import sign_in, text
 from tests.reporting import SLUG, send_report

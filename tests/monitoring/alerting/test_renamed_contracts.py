@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.services.live.instances import Breaker, Counters
+from registry.releases.instances import Breaker, Counters
 from tests.monitoring.alerting import versions
 from tests.monitoring.alerting.versions import Design
 from tests.registry.monitoring.rendering import tools

@@ -18,7 +18,7 @@ from registry.models import (
     SyntheticCheck,
 )
 from registry.monitoring.rendering.inputs import INPUTS
-from registry.services.live.instances import Breaker, Counters
+from registry.releases.instances import Breaker, Counters
 from tests import letters
 from tests.monitoring.alerting import versions
 from tests.monitoring.alerting.servers import wait_for

@@ -16,7 +16,7 @@ from registry.monitoring.gates.release_checks import plan_publishing
 from registry.monitoring.observations.designs import Designs
 from registry.monitoring.rendering.alertmanager import BUILT_IN_REGISTRY
 from registry.monitoring.rendering.subject import ServedVersion, Subject
-from registry.services.live.plans import notes
+from registry.releases.plans import notes
 from tests.monitoring.alerting import versions
 from tests.monitoring.alerting.versions import ERRORS, SLUG, Design, name_receiver
 from tests.programs import find_program

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 from registry.authoring import revisions
 from registry.models import Environment, Integration, Release
+from registry.releases import releases
 from registry.review import submitting
-from registry.services.live import releases
 from tests import sample_data
 
 SLUG = "orders-to-payments"

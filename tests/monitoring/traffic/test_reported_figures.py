@@ -6,7 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.monitoring.promises.situation import Situation, load_row
-from registry.services.live.instances import Counters
+from registry.releases.instances import Counters
 from tests.reporting import send_report
 
 OUTAGE = range(400, 800)

@@ -8,8 +8,8 @@ from django.utils import timezone
 from registry.change_sets import moving, reading, signing
 from registry.change_sets.runs import Action
 from registry.models import Environment, Release, Review
+from registry.releases import overrides, releases, schedules
 from registry.review import threads
-from registry.services.live import overrides, releases, schedules
 from tests.change_sets import steps
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.change_sets.actions import submit

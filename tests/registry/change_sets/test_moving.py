@@ -4,7 +4,7 @@ import pytest
 
 from registry.change_sets import moving
 from registry.change_sets.runs import Action
-from registry.services.live import overrides, releases
+from registry.releases import overrides, releases
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data
 from tests.registry.change_sets.samples import production as production

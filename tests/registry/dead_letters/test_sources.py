@@ -18,7 +18,7 @@ from registry.dead_letters.sources import Mode
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Event, Integration, Person
 from registry.support.errors import Invalid, NotAllowed
 from tests import letters, sample_data
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 
 
 @pytest.fixture

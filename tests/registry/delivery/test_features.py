@@ -22,7 +22,7 @@ def read_names(path: str, start: str, end: str) -> set[str]:
         ("sdk/python/src/integration_registry/remote.py", "FEATURES =", ")"),
         ("sdk/node/src/remote.js", "FEATURES =", ";"),
         ("sdk/java/core/src/main/java/integrationregistry/Remote.java", "FEATURES =", ";"),
-        ("api/live/instances.py", "what the client obeys:", "."),
+        ("api/releases/instances.py", "what the client obeys:", "."),
     ],
 )
 def test_the_sdks_and_the_api_name_exactly_the_known_features(path, start, end):

@@ -12,8 +12,8 @@ from registry.delivery import release_loading, snapshot_file
 from registry.delivery.feed import Feed
 from registry.delivery.snapshot import Change, Snapshot
 from registry.models import Integration, Person, Release, ReleaseCounter, Token
+from registry.releases import releases
 from registry.services.accounts import tokens
-from registry.services.live import releases
 from tests.api.conftest import TokenFactory
 from tests.api.conftest import issue_service_token as issue_service_token
 from tests.database import database_url

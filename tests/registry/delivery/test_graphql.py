@@ -1,7 +1,7 @@
 import pytest
 
-from api.live.shapes import ContractSettings
-from console.live.settings_table import build_blocks
+from api.releases.shapes import ContractSettings
+from console.releases.settings_table import build_blocks
 from registry.delivery import features, repeated_writes
 from registry.delivery.differences import compare_settings
 from registry.delivery.document import compile_settings, extract_served_part

@@ -10,8 +10,8 @@ from django.utils import timezone
 from registry.authoring import lifecycle
 from registry.models import Event, Release, SyntheticCheck, SyntheticCheckOutage
 from registry.monitoring import synthetic_checks, synthetic_runs
+from registry.releases import releases
 from registry.services.catalog import entries
-from registry.services.live import releases
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.registry.monitoring.pipeline import API, Pipeline, hold_production, serve

@@ -10,7 +10,7 @@ from django.urls import reverse
 from registry.authoring import corrections
 from registry.models import Revision, ScenarioResult
 from registry.monitoring import scenario_results
-from registry.services.live import effective_results
+from registry.releases import effective_results
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit

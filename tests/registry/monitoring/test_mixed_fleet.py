@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.models.monitoring import history
 from registry.monitoring import sampling
 from registry.monitoring.promises.situation import Situation, load_row
-from registry.services.live.instances import Counters
+from registry.releases.instances import Counters
 from tests.reporting import send_report
 from tests.telemetry import Calls, observe
 

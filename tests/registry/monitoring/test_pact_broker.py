@@ -14,8 +14,8 @@ from registry.models import Integration, Person, to_version
 from registry.monitoring import pact_broker, scenario_results
 from registry.monitoring.gates import release_checks
 from registry.outgoing import outgoing_http
-from registry.services.live import pact_status
-from registry.services.live.effective_results import load_version_results
+from registry.releases import pact_status
+from registry.releases.effective_results import load_version_results
 from tests import background, sample_data
 from tests.console.browsing import sign_in, text
 

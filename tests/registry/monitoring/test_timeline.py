@@ -7,7 +7,7 @@ from model_bakery import baker
 
 from registry.models import Alert, Integration, Person, SyntheticCheckOutage
 from registry.monitoring import synthetic_checks, timeline
-from registry.services.live import overrides
+from registry.releases import overrides
 from registry.support import shortening
 from tests.sample_data import Catalog
 

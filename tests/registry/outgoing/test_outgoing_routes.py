@@ -19,7 +19,7 @@ from registry.outgoing.outgoing_routes import Routes
 from server.config import outgoing
 from server.config.connection_urls import parse_mail_url
 from server.config.environment import BadEnvironment
-from tests.registry.formats.dialects.certificates import Authority
+from tests.registry.releases.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy
 
 LOOPBACK = [ipaddress.ip_network("127.0.0.0/8"), ipaddress.ip_network("::1")]

@@ -7,8 +7,8 @@ from registry.access import permissions
 from registry.design.record import documents
 from registry.importing.record_plans import PlanRequest
 from registry.models import ApprovalRule, Membership, Role, SignOff
+from registry.releases.forecasts import forecast_approval
 from registry.review import applying, approvals, invitations, obstacles, quick_changes, reviews
-from registry.services.live.forecasts import forecast_approval
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import sample_data
 from tests.registry.review.delegating import delegate

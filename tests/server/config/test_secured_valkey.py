@@ -8,7 +8,7 @@ from server.config.connection_urls import parse_redis_url
 from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers.servers import make_port_check, run_server
-from tests.registry.formats.dialects.certificates import Authority
+from tests.registry.releases.dialects.certificates import Authority
 
 pytestmark = pytest.mark.programs
 

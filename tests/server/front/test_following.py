@@ -12,8 +12,8 @@ from unittest.mock import Mock
 import pytest
 
 from registry.models import Integration, Person, Release, Token
+from registry.releases import releases
 from registry.services.accounts import tokens
-from registry.services.live import releases
 from server.front.shared_state import build_bookmark
 from tests.api.conftest import TokenFactory
 from tests.api.conftest import foreign as foreign

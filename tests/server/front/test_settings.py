@@ -12,8 +12,8 @@ from django.utils import timezone
 
 from registry.authoring import lifecycle
 from registry.models import Integration, Person, Release, Token
+from registry.releases import releases
 from registry.services.accounts import tokens
-from registry.services.live import releases
 from tests import database
 from tests.api.conftest import TokenFactory
 from tests.api.conftest import foreign as foreign

@@ -9,8 +9,8 @@ from django.utils import timezone
 
 from registry.models import LeftOutCalls, Notice
 from registry.monitoring import paging, sampling
-from registry.services.live import overrides
-from registry.services.live.instances import Breaker, Counters
+from registry.releases import overrides
+from registry.releases.instances import Breaker, Counters
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.marks import read, read_figures, select

@@ -10,15 +10,15 @@ from model_bakery import baker
 from registry import tasks
 from registry.authoring import integrations
 from registry.models import Alert, Delivery, Notice, Organisation, Person, ReviewMode, Webhook
+from registry.releases import overrides
+from registry.releases.instances import Breaker, Counters
 from registry.services import outbox
 from registry.services.catalog import entries
-from registry.services.live import overrides
-from registry.services.live.instances import Breaker, Counters
 from tests import sample_data, states
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_rows
 from tests.console.monitoring.problems.firing import create_alert
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 from tests.reporting import SLUG, report_minutes, send_report
 
 pytestmark = pytest.mark.slow

@@ -6,10 +6,10 @@ import pytest
 from django.utils import timezone
 
 from registry.models import Release
-from registry.services.live import releases
-from registry.services.live.instances import Breaker, Counters
+from registry.releases import releases
+from registry.releases.instances import Breaker, Counters
 from tests.console.browsing import sign_in, text
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 from tests.reporting import SLUG, send_report
 
 pytestmark = pytest.mark.long("monitoring")

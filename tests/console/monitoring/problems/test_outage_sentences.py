@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.models import Override, Release
 from registry.monitoring.gates import release_checks
-from registry.services.live.instances import Breaker, Counters
+from registry.releases.instances import Breaker, Counters
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit

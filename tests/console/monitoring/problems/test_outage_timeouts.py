@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.delivery.reports import LATENCY_BUCKETS_MS, Counters, WholeCalls
 from registry.design.record.durations import format_ms
 from registry.models import Organisation, Override, Release
-from registry.services.live import overrides
+from registry.releases import overrides
 from tests import sample_data, states
 from tests.console.browsing import form, sign_in, text
 from tests.reporting import SLUG, send_report

@@ -7,14 +7,14 @@ from django.utils import timezone
 
 from registry.models import Environment, InstanceReport, Release
 from registry.monitoring.promises import storing
-from registry.services.live import overrides
-from registry.services.live.instances import Refusal
+from registry.releases import overrides
+from registry.releases.instances import Refusal
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_rows, select
 from tests.console.monitoring.problems.firing import create_alert
 from tests.queries import QueryLimit
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 from tests.reporting import SLUG, report_minutes, send_report
 from tests.telemetry import SLOW, Calls, observe
 

@@ -5,7 +5,7 @@ from django.utils import timezone
 
 from registry.models import Alert, Observation, Person
 from registry.monitoring.promises import storing
-from registry.services.live import overrides
+from registry.releases import overrides
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, select

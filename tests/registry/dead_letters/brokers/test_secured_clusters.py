@@ -27,7 +27,7 @@ from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld
-from tests.registry.formats.dialects.certificates import Authority
+from tests.registry.releases.dialects.certificates import Authority
 
 pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
 

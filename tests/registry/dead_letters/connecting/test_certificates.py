@@ -11,7 +11,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from django.utils import timezone
 
-from tests.registry.formats.dialects.certificates import Authority
+from tests.registry.releases.dialects.certificates import Authority
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ from registry.dead_letters.redrives import jobs, leases, sending
 from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import Broker, DeadLetter, DeadLetterSource, Integration, Person, RedriveJob
-from registry.services.live import overrides
+from registry.releases import overrides
 from tests import background, sample_data
 from tests import letters as factories
 from tests.letters import set_second_person_limit

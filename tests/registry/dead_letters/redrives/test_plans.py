@@ -21,7 +21,7 @@ from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.second_person import explain_for_redrive
 from registry.models import DeadLetter, DeadLetterSource, Integration, PayloadEdit, Person, Release
-from registry.services.live import overrides
+from registry.releases import overrides
 from registry.support.errors import Invalid, NotAllowed
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import create_breaker_report, execute_without_triggers

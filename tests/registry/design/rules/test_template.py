@@ -20,7 +20,7 @@ from registry.design.rules.completeness import CRITICALITIES
 from registry.design.skeletons import TEMPLATES, ContractDetails, Template
 from registry.design.writing.deriving import _follow_delays
 from registry.exporting.pact import build_pacts
-from registry.formats.dialects import DIALECTS
+from registry.releases.dialects import DIALECTS
 from tests.registry.design.definitions import protoc
 from tests.registry.design.rules.filled_template import FILLED, RECORD, REST, edit
 from tests.registry.exporting.samples import COVER

@@ -26,12 +26,12 @@ from registry.monitoring import designs, sampling
 from registry.monitoring.gates import release_checks, retirement_checks
 from registry.monitoring.observations import adopting, comparing, drafts, name_rules
 from registry.monitoring.rendering.prometheus_rules import render_prometheus_rules
-from registry.services.live import instances, rollouts
-from registry.services.live.plans.state import RolloutOptions
+from registry.releases import instances, rollouts
+from registry.releases.plans.state import RolloutOptions
 from registry.support.errors import Conflict
 from tests import sample_data, states
 from tests.registry.monitoring.rendering import tools
-from tests.registry.services.live.live_steps import approve_next
+from tests.registry.releases.live_steps import approve_next
 from tests.reporting import report_minutes
 from tests.telemetry import SLOW, Calls, list_entries, observe
 

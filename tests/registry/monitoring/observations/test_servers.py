@@ -15,7 +15,7 @@ from registry.monitoring.observations import fetching, reading, servers
 from registry.support.errors import Invalid, NotAllowed
 from server.launching.ports import find_free_port
 from tests import telemetry
-from tests.registry.formats.dialects.certificates import Authority
+from tests.registry.releases.dialects.certificates import Authority
 from tests.telemetry import Calls, answer_with, list_entries, run_canned_server, run_worker
 
 pytestmark = pytest.mark.usefixtures("catalog")

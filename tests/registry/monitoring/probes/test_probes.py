@@ -21,7 +21,7 @@ from registry.monitoring import probes
 from registry.outgoing import outgoing_routes
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers
-from tests.registry.formats.dialects.certificates import Authority
+from tests.registry.releases.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy
 
 pytestmark = pytest.mark.quick
