@@ -8,9 +8,9 @@ from typing import Any
 from django.contrib.auth.models import Group
 from model_bakery import baker
 
+from registry.catalog import entries as catalogs
 from registry.models import Environment, Person, Review, System, Team
 from registry.review import reviews
-from registry.services.catalog import entries as catalogs
 
 DOCUMENT: dict[str, Any] = {
     "overview": {

@@ -9,6 +9,8 @@ from django.db.models import CharField, Exists, OuterRef, Q, Value
 from django.utils import timezone
 
 from registry.authoring.lifecycle import RECENT_USE_WINDOW
+from registry.catalog import map_rows, mentions
+from registry.catalog.map_rows import MapFilters
 from registry.models import (
     IndexedContract,
     IndexedSystem,
@@ -18,10 +20,7 @@ from registry.models import (
     Release,
     System,
     Token,
-    map_rows,
-    mentions,
 )
-from registry.models.map_rows import MapFilters
 from registry.models.monitoring import measurements
 from registry.models.sql import ExistsForRow, Sql
 from registry.support.shortening import shorten

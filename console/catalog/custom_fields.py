@@ -11,9 +11,9 @@ from console.forms import edit_pages, form_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.catalog import custom_fields
 from registry.design.record.findings import Problem
 from registry.models import CustomField
-from registry.services.catalog import custom_fields
 from registry.support.errors import Invalid
 from registry.support.names import derive_slug
 

@@ -13,6 +13,7 @@ from console.catalog import appearances
 from console.lists import list_exports
 from console.lists.listings import clean_param
 from console.requests import PageRequest
+from registry.catalog import map_rows, mentions
 from registry.design.record.answers import Answer, describe_answers, parse_answers
 from registry.design.record.base import to_seconds
 from registry.design.record.contracts import Contract
@@ -21,7 +22,7 @@ from registry.design.record.pointers import format_key_step
 from registry.design.record.sla import ServiceLevels
 from registry.exporting.maps import Agreement, build_graph, find_blast_radius
 from registry.exporting.maps.graph import LEVELS, get_topic_key
-from registry.models import Environment, Revision, System, contacts, map_rows, mentions
+from registry.models import Environment, Revision, System, contacts
 from registry.models.authoring.stages import is_unsigned_version
 from registry.models.live_periods import select_environment_names
 from registry.models.sql import Sql

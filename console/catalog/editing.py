@@ -16,11 +16,11 @@ from console.forms import deletion_page, edit_pages, form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.catalog import entries, removal, taken_names
+from registry.catalog.deletion_plans import DeletionPlan
 from registry.design.record.findings import Problem
 from registry.models import Environment, System, Team
 from registry.services import locks
-from registry.services.catalog import entries, removal, taken_names
-from registry.services.deletion_plans import DeletionPlan
 from registry.services.reorganising import systems
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.names import derive_slug

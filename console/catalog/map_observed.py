@@ -4,10 +4,10 @@ from dataclasses import replace
 
 from django.db.models import Max, Q
 
+from registry.catalog import map_rows as rows
+from registry.catalog.map_rows import MapFilters
 from registry.exporting.maps import Graph, Link, MapNode, Need
 from registry.models import Observation
-from registry.models import map_rows as rows
-from registry.models.map_rows import MapFilters
 from registry.telemetry.wording import format_rough
 
 MAX_LINES = 25

@@ -17,12 +17,12 @@ from console.current_user import get_user
 from console.lists.list_pages import Menu
 from console.lists.listings import clean_param
 from console.requests import PageRequest
+from registry.catalog.map_rows import MapFilters
 from registry.design.record import labels
 from registry.design.record.base import is_slug
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.exporting.maps import LayoutError, LayoutTimeout, Status, write_map_mermaid
 from registry.models import Environment, Integration, Person, System, Team
-from registry.models.map_rows import MapFilters
 from registry.support.shortening import shorten
 
 MAX_LENGTH = 100

@@ -8,8 +8,8 @@ from django.db.models import Exists, OuterRef, Q
 
 from console.catalog import map_views, neighborhoods
 from console.catalog.states import State
+from registry.catalog.map_rows import MapFilters
 from registry.models import IndexedParty, Membership, Person, System, Team
-from registry.models.map_rows import MapFilters
 from registry.monitoring.outages import Caller
 from registry.support.shortening import shorten
 

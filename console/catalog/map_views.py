@@ -9,6 +9,8 @@ from django.core.cache import cache
 from django.urls import reverse
 
 from registry.access import scoping
+from registry.catalog import map_rows as rows
+from registry.catalog.map_rows import MapFilters
 from registry.design.attached_files import compute_digest
 from registry.design.record.base import is_slug
 from registry.exporting.maps import (
@@ -32,8 +34,6 @@ from registry.exporting.maps import (
     render_map_svg,
     select_around,
 )
-from registry.models import map_rows as rows
-from registry.models.map_rows import MapFilters
 from registry.support.shortening import shorten
 
 log = logging.getLogger(__name__)

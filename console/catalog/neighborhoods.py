@@ -12,10 +12,11 @@ from django.urls import reverse
 from console.catalog.dependencies import Dependency, list_dependencies
 from console.catalog.integration_rows import Row, build_rows
 from console.catalog.states import NOT_MEASURED, State, States, list_failing_callers
+from registry.catalog import map_rows
+from registry.catalog.map_rows import MapFilters
 from registry.design.record.base import is_slug
 from registry.exporting.maps import Agreement, System
-from registry.models import IndexedParty, IndexedSystem, IndexedTopic, map_rows
-from registry.models.map_rows import MapFilters
+from registry.models import IndexedParty, IndexedSystem, IndexedTopic
 from registry.support import shortening
 
 MAX_VERSIONS = 100

@@ -14,6 +14,8 @@ from console.lists import list_pages
 from console.lists.listings import SYSTEMS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.catalog import mentions
+from registry.catalog.map_rows import MapFilters
 from registry.exporting.maps import Agreement
 from registry.models import (
     IndexedParty,
@@ -23,11 +25,9 @@ from registry.models import (
     Team,
     Token,
     count_capped,
-    mentions,
     paginate,
     paginate_values,
 )
-from registry.models.map_rows import MapFilters
 from registry.services.reorganising import handovers
 from registry.support.shortening import shorten
 

@@ -13,6 +13,7 @@ from console.lists.listings import TEAMS, ListQuery
 from console.monitoring.problems.board import Board
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.catalog.map_rows import MapFilters
 from registry.models import (
     Environment,
     Integration,
@@ -25,7 +26,6 @@ from registry.models import (
     Team,
     paginate,
 )
-from registry.models.map_rows import MapFilters
 from registry.support.shortening import shorten
 
 MAX_PROBLEMS = 5

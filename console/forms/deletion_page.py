@@ -10,7 +10,7 @@ from django.utils.cache import add_never_cache_headers
 from console.forms.action_forms import EtagForm
 from console.forms.form_pages import Link
 from console.requests import PageRequest
-from registry.services.deletion_plans import DeletionPlan
+from registry.catalog.deletion_plans import DeletionPlan
 from registry.support.errors import Conflict
 
 

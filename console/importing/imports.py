@@ -30,6 +30,7 @@ from console.requests import PageRequest
 from registry import importers
 from registry.access import permissions
 from registry.authoring import labels, revisions, uploads, verdicts
+from registry.catalog import entries
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
@@ -40,7 +41,6 @@ from registry.importing import applying, document_landings, operation_ticks, pla
 from registry.importing.answers import Answers
 from registry.importing.plans import ImportPlan
 from registry.models import Revision, System, Team, Upload
-from registry.services.catalog import entries
 from registry.support.errors import Conflict, DomainError, Invalid
 from registry.support.names import derive_slug
 

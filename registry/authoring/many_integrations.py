@@ -12,9 +12,9 @@ from registry.access import permissions, scoping
 from registry.authoring import indexing, integrations, revisions
 from registry.authoring.integrations import NewDraft
 from registry.authoring.uploads import Source
+from registry.catalog import entries
 from registry.models import Contribution, IndexedFinding, IndexedSystem, Integration, Person, Revision
 from registry.services import search_entries
-from registry.services.catalog import entries
 from registry.support.errors import Conflict
 
 

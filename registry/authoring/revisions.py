@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.access import permissions, scoping
 from registry.authoring import across, attachment_secrets, draft_history, indexing, unknown_fields
 from registry.authoring.uploads import Source
+from registry.catalog import entries
 from registry.design import secret_text
 from registry.design.diff import compare
 from registry.design.record import SECTIONS, DesignRecord, documents
@@ -26,7 +27,6 @@ from registry.models import Contribution, DraftAside, DraftEdit, Event, Integrat
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.catalog import entries
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, Invalid, Stale

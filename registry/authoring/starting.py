@@ -9,6 +9,7 @@ from django.db import transaction
 
 from registry.access import permissions
 from registry.authoring import integrations
+from registry.catalog import entries
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
 from registry.design.record import DesignRecord
@@ -16,7 +17,6 @@ from registry.design.record.findings import Problem
 from registry.design.writing import copies
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode, System, Team
 from registry.services import system_index
-from registry.services.catalog import entries
 from registry.services.validation import MAX_LINE_LENGTH, Validator, is_storable
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.names import derive_slug

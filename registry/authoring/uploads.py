@@ -15,13 +15,13 @@ from django.utils import timezone
 
 from registry import importers
 from registry.access import permissions
+from registry.catalog.catalog_names import find_slugs
 from registry.design.attached_files import compute_digest
 from registry.design.record.findings import InvalidRecord
 from registry.importers import EncodingQuestion, Folder, ImportOptions, ImportResult
 from registry.importers.reading import encodings
 from registry.importers.reading.folders import in_file
 from registry.models import ImportRun, Person, Upload
-from registry.services.catalog_names import find_slugs
 from registry.support.errors import Invalid
 
 RETENTION = timedelta(days=1)

@@ -7,9 +7,9 @@ from django.db.models import OuterRef, QuerySet
 from pydantic import BeforeValidator, model_validator
 
 from registry.access import permissions
+from registry.catalog import entries, removal
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, one_of
 from registry.models import Environment, Membership, Person, System, Team
-from registry.services.catalog import entries, removal
 from registry.services.reorganising import systems
 from registry.services.set_up import organisation
 

@@ -7,6 +7,7 @@ from pydantic import AfterValidator, Field
 
 from registry.access import permissions
 from registry.authoring import house_rules
+from registry.catalog import custom_fields
 from registry.configuration.base import Entry, Fields, IdFacts, Names, Resource, Saved, list_of, one_of
 from registry.design.custom_values import KINDS
 from registry.design.record import SECTIONS
@@ -14,7 +15,6 @@ from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, CustomField, HouseRule, Person, Role
 from registry.review import approvals
-from registry.services.catalog import custom_fields
 
 Minimums = Annotated[
     dict[str, int],

@@ -6,6 +6,7 @@ from itertools import chain
 
 from django.db.models import Value
 
+from registry.catalog.catalog_names import MODELS
 from registry.design.custom_values import Definition
 from registry.design.definitions.graphql_operations import list_graphql_operations
 from registry.design.record import DesignRecord
@@ -17,7 +18,6 @@ from registry.document.answered_places import AnsweredNode
 from registry.document.fields import lists
 from registry.document.fields.text import format_for_control
 from registry.models import Broker, CustomField, Environment, System, Team
-from registry.services.catalog_names import MODELS
 
 SAFE_TO_REPEAT = "contracts.*.idempotent"
 MAX_SUGGESTIONS = 500

@@ -2,6 +2,7 @@
 
 import re
 
+from registry.catalog.catalog_names import MODELS
 from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec
 from registry.design.quantities.plurals import join_words
@@ -11,7 +12,6 @@ from registry.design.record.repeats import is_safe_by_nature
 from registry.design.record.retried_failures import find_retried, name_statuses
 from registry.document.nodes import Node
 from registry.document.pickers import Names
-from registry.services.catalog_names import MODELS
 
 
 def format_value(node: Node, names: Names) -> str:

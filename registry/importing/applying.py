@@ -5,12 +5,12 @@ from contextlib import suppress
 from django.db import transaction
 
 from registry.authoring import attachments, descriptions, integrations, revisions, starting
+from registry.catalog import entries
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.importing import plans
 from registry.importing.plans import ImportPlan
 from registry.models import Event, Integration, Person, Revision, Upload
 from registry.models.audit import IMPORTED
-from registry.services.catalog import entries
 from registry.support.errors import Conflict, NotAllowed
 
 

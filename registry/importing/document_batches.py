@@ -11,6 +11,7 @@ from django.db.models import QuerySet
 
 from registry.access import permissions, withholding
 from registry.authoring import uploads
+from registry.catalog.catalog_names import find_slugs
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import essentials
@@ -21,7 +22,6 @@ from registry.importers.reading import archives
 from registry.importers.reading.folders import MainFile
 from registry.models import Event, Integration, Person, Upload
 from registry.models.audit import IMPORTED
-from registry.services.catalog_names import find_slugs
 from registry.services.validation import truncate
 from registry.support.errors import Invalid
 

@@ -9,6 +9,7 @@ from typing import Literal
 
 from registry.access import permissions
 from registry.authoring import descriptions, integrations, labels, lifecycle, many_integrations, revisions, uploads
+from registry.catalog import entries, taken_names
 from registry.design.attached_files import compute_digest
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Problem
@@ -18,7 +19,6 @@ from registry.importers.sheets.assignments import COLUMN, FIRST_ROW, UNIT, Quest
 from registry.importers.sheets.editors import Editor
 from registry.importing import sheet_corrections, sheet_differences, sheet_marks, sheet_matching, sheet_notes
 from registry.models import CustomField, Integration, Person, System, Team
-from registry.services.catalog import entries, taken_names
 from registry.support.errors import Invalid
 
 FORMAT = sheet_corrections.FORMAT

@@ -6,10 +6,10 @@ import pytest
 from django.test import Client
 
 from registry.authoring import integrations, revisions
+from registry.catalog import entries as catalogs
 from registry.models import Integration, Person, Release, Review, Revision, Token
 from registry.review import submitting
 from registry.services.accounts import tokens
-from registry.services.catalog import entries as catalogs
 from tests.api.checked import CheckedClient
 from tests.sample_data import Catalog, build_document
 from tests.states import shared_fixture

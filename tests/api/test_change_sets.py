@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from registry.catalog import entries
 from registry.models import Environment, Event, Integration, Notice, Review
 from registry.releases import releases
-from registry.services.catalog import entries
 from tests import sample_data
 from tests.change_sets import steps
 from tests.registry.change_sets.actions import submit

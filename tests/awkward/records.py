@@ -8,12 +8,12 @@ from typing import Any, get_origin
 from pydantic import ValidationError
 
 from registry.authoring import integrations, revisions
+from registry.catalog import entries
 from registry.design.record import DesignRecord, documents
 from registry.design.record.base import MAX_SLUG_LENGTH
 from registry.design.record.findings import Severity
 from registry.models import Environment, Integration, Person, System, Team
 from registry.review import reviews, submitting
-from registry.services.catalog import entries
 from registry.support.errors import DomainError
 from tests import record_fields
 

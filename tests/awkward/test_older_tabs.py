@@ -16,6 +16,7 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.authoring import lifecycle, lists
+from registry.catalog import custom_fields
 from registry.importing import followed_sources
 from registry.importing.description_updates import Selection
 from registry.models import (
@@ -33,7 +34,6 @@ from registry.models import (
 from registry.monitoring import synthetic_checks
 from registry.review import approvals
 from registry.services.accounts import tokens
-from registry.services.catalog import custom_fields
 from registry.services.notifications import webhooks
 from server.places import PROJECT
 from tests.access import company

@@ -6,7 +6,7 @@ from pathlib import Path
 import yaml
 
 from registry.authoring import integrations
-from registry.services.catalog import entries
+from registry.catalog import entries
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.change_sets.steps import submit_alone

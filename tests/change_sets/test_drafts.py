@@ -4,10 +4,10 @@ import pytest
 from bs4 import BeautifulSoup
 
 from registry.authoring import attachments, revisions
+from registry.catalog import entries
 from registry.change_sets import previews, starting
 from registry.design.rules import RULES
 from registry.models import ChangeSet, HouseRule, Integration, Organisation, Review, ReviewMode, Revision, SignOff, Team
-from registry.services.catalog import entries
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.chosen_drafts import add_draft, choose

@@ -4,6 +4,7 @@ import pytest
 from model_bakery.utils import seq
 
 from registry.authoring import revisions
+from registry.catalog import entries
 from registry.change_sets import starting
 from registry.models import (
     ChangeSet,
@@ -21,7 +22,6 @@ from registry.releases import overrides
 from registry.review import reviews
 from registry.services import obstacles
 from registry.services.background import acting
-from registry.services.catalog import entries
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from registry.authoring import providers, revisions
+from registry.catalog import entries
 from registry.models import Environment, Integration, Membership, Notice, Person, Review, System, Team
-from registry.services.catalog import entries
 from tests import sample_data, states
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import get_contract, move_url

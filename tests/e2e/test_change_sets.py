@@ -11,8 +11,8 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
+from registry.catalog import entries
 from registry.models import OutboxMessage, Release, Review
-from registry.services.catalog import entries
 from tests.change_sets import company, steps
 from tests.e2e.conftest import give_session
 from tests.e2e.writing import Author

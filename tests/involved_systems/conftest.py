@@ -1,6 +1,6 @@
 import pytest
 
-from registry.services.catalog import entries
+from registry.catalog import entries
 from tests import sample_data
 
 

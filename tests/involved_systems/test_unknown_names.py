@@ -3,13 +3,13 @@
 import pytest
 
 from registry.authoring import rechecks, revisions
+from registry.catalog import entries, removal
 from registry.design.record import documents
 from registry.design.record.system_names import SystemNames
 from registry.design.record.topic_users import TopicTracer
 from registry.exporting.topology import render_topology_svg
 from registry.models import IndexedSystem, Person
 from registry.services import search_entries, system_index
-from registry.services.catalog import entries, removal
 from tests.change_sets.steps import add_approved
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import load_revision, run_command, store

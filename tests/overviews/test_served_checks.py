@@ -9,11 +9,11 @@ from django.utils import timezone
 
 from console.monitoring.problems import coverage
 from registry.authoring import house_rules, rechecks, revisions, surveys
+from registry.catalog import entries
 from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.design.rules import house
 from registry.models import Integration, Notice, SurveyFinding
-from registry.services.catalog import entries
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read_rows

@@ -6,6 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.authoring import corrections, house_rules, integrations, labels
+from registry.catalog import custom_fields
 from registry.importing import followed_sources, sheet_imports
 from registry.importing.description_updates import Selection
 from registry.models import System, Withholding
@@ -16,7 +17,6 @@ from registry.monitoring.server_access import Access
 from registry.review import approvals
 from registry.services.accounts import machines, people
 from registry.services.audit.webhook_queue import KINDS
-from registry.services.catalog import custom_fields
 from registry.services.notifications import webhooks
 from registry.services.set_up import organisation
 from registry.services.withholding import acts

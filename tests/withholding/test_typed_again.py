@@ -5,9 +5,9 @@ from django.utils import timezone
 
 from registry.access import withholding
 from registry.authoring import attachments, integrations
+from registry.catalog import entries
 from registry.models import Person, SignOff, System, Withholding
 from registry.review import reviews
-from registry.services.catalog import entries
 from registry.support.errors import Conflict, Invalid
 from tests.access import company
 from tests.change_sets import steps

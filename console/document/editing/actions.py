@@ -7,6 +7,7 @@ from django.utils import timezone
 from console.document.editing import adding, block_actions, history_actions, layout_pasting, pasting, texts
 from console.document.editing.workspace import Workspace
 from registry.authoring import revisions
+from registry.catalog import entries
 from registry.design.alerts.routes import plan_alerts
 from registry.design.definitions import bodies, examples
 from registry.design.definitions.due_times import Timing
@@ -30,7 +31,6 @@ from registry.document.nodes import Node
 from registry.document.pasted import UnreadableText, json_bodies
 from registry.models import Team
 from registry.review.traffic import load_traffic
-from registry.services.catalog import entries
 from registry.support.errors import Conflict
 from registry.support.names import derive_slug
 from registry.telemetry.differences import TIMEOUTS

@@ -9,6 +9,7 @@ from typing import Any
 
 from console.document.editing.clipboard import describe_target
 from console.document.editing.columns import Column, parse_cell, parse_header
+from registry.catalog.catalog_names import MODELS
 from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec, get_column_specs
 from registry.design.quantities.plurals import format_count
@@ -26,7 +27,6 @@ from registry.document.pasted.layouts import join_description
 from registry.document.pasted.tables import SKIP, Table, read_table
 from registry.document.pickers import Names
 from registry.importers.sheets import flags
-from registry.services.catalog_names import MODELS
 
 _ADDED_WORDS = {"escalate": "escalate", "retry_with_backoff": "back"}
 """What an action says beyond a plain "Retry" or "Do not retry"."""

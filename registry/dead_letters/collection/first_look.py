@@ -7,6 +7,7 @@ from typing import Any
 from django.db import transaction
 
 from registry.access import permissions
+from registry.catalog import entries
 from registry.dead_letters import design_sync, sources
 from registry.dead_letters.brokers import BrokerError, BrokerMessage
 from registry.dead_letters.collection import collecting, expiry_checks, schema_fetching
@@ -19,7 +20,6 @@ from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.designs import DesignedTopic
 from registry.dead_letters.failure_headers import Failure
 from registry.models import Broker, DeadLetterSource, Person, Team
-from registry.services.catalog import entries
 from registry.support import names
 from registry.support.errors import Conflict, NotAllowed
 

@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
+from registry.catalog.catalog_names import find_slugs
 from registry.design.definitions.graphql_operations import derive_name, list_graphql_operations
 from registry.design.quantities.plurals import join_words
 from registry.design.record import DesignRecord
@@ -18,7 +19,6 @@ from registry.document.inputs import statuses, typed_values
 from registry.document.nodes import Block, Node
 from registry.document.pasted import PastedItem
 from registry.document.pickers import Names
-from registry.services.catalog_names import find_slugs
 
 _IN_A_ROW = re.compile(r"([0-9]+) (?:(?:failures |errors )?in a row|consecutive(?: failures| errors)?)", re.IGNORECASE)
 _RANGE = re.compile(r"\w ?(?:[-–—]|\.\.) ?[0-9]|\b(?:to|between) [0-9]")

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
+from registry.catalog import catalog_names
 from registry.design import secret_text
 from registry.design.record import addresses, labels
 from registry.design.record.base import MAX_LIST_LENGTH
@@ -15,7 +16,6 @@ from registry.document.inputs import answers, statuses
 from registry.document.nodes import Node
 from registry.document.pasted import UnreadableText
 from registry.document.pasted.note_tables import convert_cells
-from registry.services import catalog_names
 from registry.support.names import derive_slug
 
 

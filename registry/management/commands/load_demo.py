@@ -15,6 +15,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.authoring import integrations, labels, lifecycle, lists, revisions, surveys
+from registry.catalog import entries
 from registry.demo import files
 from registry.demo.clock import set_clock_back
 from registry.demo.dead_letters import load_dead_letters
@@ -26,7 +27,6 @@ from registry.models import Environment, Integration, OutboxMessage, Person, Sys
 from registry.monitoring.promises import storing
 from registry.review import reviews, submitting
 from registry.services.accounts import tokens
-from registry.services.catalog import entries
 from registry.services.set_up import organisation
 
 CATALOG_AGE, WRITING_TIME, LIFECYCLE_AGE = timedelta(days=95), timedelta(hours=20), timedelta(days=17)

@@ -5,8 +5,8 @@ from typing import Any
 
 from django.db import transaction
 
+from registry.catalog import entries
 from registry.models import Person, Reorganisation, System, Team
-from registry.services.catalog import entries
 from registry.support.errors import Conflict, Invalid
 
 from . import kinds, previews, requests, rights

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
+from registry.catalog import entries as catalogs
 from registry.models import Environment, Integration, Person, Release
 from registry.releases import overrides
-from registry.services.catalog import entries as catalogs
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 from tests.registry.releases.live_steps import PATCH, approve_next
 

@@ -12,11 +12,11 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.authoring import revisions
+from registry.catalog import entries as catalogs
 from registry.models import Environment, Integration, Person, Release, Revision, Token
 from registry.releases import releases
 from registry.review import submitting
 from registry.services.accounts import tokens
-from registry.services.catalog import entries as catalogs
 from registry.support import signing
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client

@@ -9,11 +9,11 @@ from django.urls import reverse
 from model_bakery import baker
 
 from console.audit import log
+from registry.catalog import entries
 from registry.dead_letters import actions as decided
 from registry.models import Environment, Event, Integration, Person
 from registry.releases import overrides
 from registry.services.audit import events
-from registry.services.catalog import entries
 from registry.services.notifications import webhooks
 from tests import letters
 from tests.console.browsing import sign_in, text

@@ -7,11 +7,11 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.catalog import entries as catalogs
 from registry.design.record import SECTIONS
 from registry.design.record.notes import NoteSection
 from registry.document.chapters import CHAPTERS
 from registry.models import Integration, Person, Release, Revision, System
-from registry.services.catalog import entries as catalogs
 from tests.console.authoring.samples import get_document_page
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, parse, run_command

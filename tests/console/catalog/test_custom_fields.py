@@ -6,11 +6,11 @@ from functools import partial
 import pytest
 
 from registry.authoring import integrations, revisions
+from registry.catalog import custom_fields
 from registry.design.custom_values import Definition
 from registry.design.rules import house
 from registry.importers.record_files import read_house_rules
 from registry.models import CustomField, System
-from registry.services.catalog import custom_fields
 from tests.console.browsing import edit, form, sign_in, text
 from tests.console.document.blocks import DESIGN, PlainForm
 from tests.sheets import read_sheet

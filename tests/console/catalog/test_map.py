@@ -14,10 +14,10 @@ from django.utils import timezone
 
 from console.catalog import map_views as maps
 from registry.authoring import integrations
+from registry.catalog.map_rows import MapFilters
 from registry.design.attached_files import compute_digest
 from registry.exporting.maps import build_layout_request
 from registry.models import Integration, Person
-from registry.models.map_rows import MapFilters
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
 from tests.console.catalog.sample_records import EVENTS

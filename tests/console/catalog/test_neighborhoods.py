@@ -109,6 +109,6 @@ def test_the_map_and_its_export_say_what_they_lack(approved, ann, monkeypatch, l
     export = browser.get("/landscape/mermaid/", query).text
     assert (export.count("-->"), "Incomplete" in export) == (2, False)
     cache.clear()
-    monkeypatch.setattr(f"registry.models.map_rows.{limit}", 1)
+    monkeypatch.setattr(f"registry.catalog.map_rows.{limit}", 1)
     assert "\n%% Incomplete" in browser.get("/landscape/mermaid/", query).text
     assert "too many dependencies" in text(browser.get("/landscape/", query))

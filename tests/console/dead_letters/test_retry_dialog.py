@@ -7,12 +7,12 @@ from django.db.models import F
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.catalog import entries
 from registry.dead_letters import actions, destinations, second_person
 from registry.dead_letters.brokers.rabbitmq_management import is_match
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob
-from registry.services.catalog import entries
 from tests import background
 from tests.console.browsing import form, sign_in, text
 from tests.console.dead_letters.dialog_steps import add_letters, open_dialog, send

@@ -10,13 +10,13 @@ from django.utils import timezone
 from django.utils.html import escape
 
 from registry.authoring import revisions
+from registry.catalog import entries as catalogs
 from registry.delivery.features import parse_features
 from registry.delivery.reports import ShareRequest
 from registry.models import Environment, Integration, Override, Person, Release, Revision, ScheduledRelease, SignOff
 from registry.monitoring.promises import storing
 from registry.releases import instances, overrides, releases
 from registry.releases.instances import Breaker, Counters, IntegrationReport, Refusal
-from registry.services.catalog import entries as catalogs
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.marks import read

@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.catalog import entries as catalogs
 from registry.models import Event, Release
 from registry.releases import releases
-from registry.services.catalog import entries as catalogs
 from tests.console.browsing import form, sign_in, text
 from tests.registry.releases.live_steps import approve_next
 

@@ -7,9 +7,9 @@ import pytest
 from django.utils import timezone
 
 from registry.authoring import lifecycle, review_dates
+from registry.catalog import entries
 from registry.models import Event, Notice, Review, System
 from registry.review import approvals, reviews
-from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from registry.support.errors import NotAllowed
 from tests import sample_data, states

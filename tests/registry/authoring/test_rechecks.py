@@ -9,9 +9,9 @@ import pytest
 from django.utils import timezone
 
 from registry.authoring import integrations, rechecks, revisions
+from registry.catalog import entries as catalogs
 from registry.design.record.findings import Severity
 from registry.models import IndexedFinding, IndexedTopic, Integration, Person, Revision
-from registry.services.catalog import entries as catalogs
 from tests import sample_data
 from tests.drafts import save_section
 

@@ -3,9 +3,9 @@
 import pytest
 
 from registry.authoring import attachments, lifecycle, revisions
+from registry.catalog import entries
 from registry.change_sets import finishing, previews, proposing, reading
 from registry.models import Review, Revision
-from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.change_sets import steps

@@ -10,9 +10,9 @@ from model_bakery import baker
 
 from registry import models
 from registry.authoring import corrections, revisions
+from registry.catalog import entries, removal
 from registry.change_sets import previews
 from registry.review import reviews, threads
-from registry.services.catalog import entries, removal
 from tests.drafts import save_section
 
 FOREIGN_KEYS = """

@@ -6,9 +6,7 @@ from typing import Any
 import pytest
 
 from registry.authoring import integrations
-from registry.exporting.maps import System
-from registry.models import Integration, Person
-from registry.models.map_rows import (
+from registry.catalog.map_rows import (
     MAX_NEAR,
     MapFilters,
     count_uses_between_teams,
@@ -16,6 +14,8 @@ from registry.models.map_rows import (
     list_agreements_near,
     list_catalog_systems,
 )
+from registry.exporting.maps import System
+from registry.models import Integration, Person
 from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
@@ -153,7 +153,7 @@ def test_query_count_is_independent_of_the_number_of_integrations(make: Make) ->
 
 def test_neighborhood_is_limited_in_size(make: Make, monkeypatch: pytest.MonkeyPatch) -> None:
     assert MAX_NEAR == 400
-    monkeypatch.setattr("registry.models.map_rows.MAX_NEAR", 2)
+    monkeypatch.setattr("registry.catalog.map_rows.MAX_NEAR", 2)
     for consumer in "abcd":
         make(consumer, "hub")
     nearby, is_complete = list_agreements_near("hub", MapFilters())

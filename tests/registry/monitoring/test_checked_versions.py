@@ -8,10 +8,10 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.authoring import lifecycle
+from registry.catalog import entries
 from registry.models import Event, Release, SyntheticCheck, SyntheticCheckOutage
 from registry.monitoring import synthetic_checks, synthetic_runs
 from registry.releases import releases
-from registry.services.catalog import entries
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.registry.monitoring.pipeline import API, Pipeline, hold_production, serve

@@ -7,11 +7,11 @@ import pytest
 from django.utils import timezone
 
 from registry.authoring import revisions
+from registry.catalog import entries as catalogs
 from registry.models import Event, Integration, Person, Review, Revision, ScenarioResult, find_version, to_version
 from registry.monitoring import scenario_results
 from registry.monitoring.scenario_results import ReportedResult
 from registry.releases.effective_results import load_version_results
-from registry.services.catalog import entries as catalogs
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data
 from tests.registry.monitoring.sample_scenarios import FAILS, PAID, SCENARIOS

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from registry.catalog import entries as catalogs
 from registry.delivery.report_store import Allotments
 from registry.delivery.reports import LATENCY_BUCKETS_MS, ShareRequest
 from registry.models import (
@@ -20,7 +21,6 @@ from registry.models import (
 )
 from registry.releases import instances
 from registry.releases.instances import Breaker, Counters, IntegrationReport, Refusal
-from registry.services.catalog import entries as catalogs
 from registry.support.errors import Invalid
 from tests.queries import QueryLimit
 from tests.sample_data import Catalog

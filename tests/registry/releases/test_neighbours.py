@@ -6,12 +6,12 @@ import pytest
 from django.utils import timezone
 
 from registry.authoring import integrations
+from registry.catalog import entries
 from registry.models import Override, ScheduledRelease
 from registry.releases import overrides, releases, safeguard, schedules
 from registry.releases.instances import Refusal
 from registry.releases.plans.loading import load_state
 from registry.review import submitting
-from registry.services.catalog import entries
 from tests import letters, sample_data, states
 from tests.registry.releases import safeguarded
 from tests.registry.releases.live_steps import PATCH, approve_next, check_release

@@ -7,13 +7,13 @@ import pytest
 from django.utils import timezone
 
 from registry.authoring import lifecycle, revisions
+from registry.catalog import entries
 from registry.delivery.reports import MAX_CONTRACTS
 from registry.models import Integration, Release
 from registry.releases import overrides, releases, rollouts, schedules
 from registry.releases.instances import Counters, IntegrationReport
 from registry.releases.plans import applying
 from registry.releases.plans.state import RolloutOptions
-from registry.services.catalog import entries
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.registry.releases.live_steps import PATCH
 from tests.registry.releases.watching import fleet as fleet

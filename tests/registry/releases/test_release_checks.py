@@ -8,12 +8,12 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.authoring import revisions
+from registry.catalog import entries as catalogs
 from registry.models import DeadLetterGroup, Environment, GroupHour, Integration, Person
 from registry.monitoring.gates import release_checks, retirement_checks
 from registry.monitoring.gates.checks import is_possible
 from registry.releases import instances, overrides, releases
 from registry.releases.instances import Breaker, IntegrationReport, Refusal
-from registry.services.catalog import entries as catalogs
 from tests import letters
 from tests.registry.releases.live_steps import PATCH, check_release, get_states
 from tests.sample_data import Catalog

@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from api.releases import shapes
 from registry.authoring import revisions
+from registry.catalog import entries
 from registry.delivery.rollouts import hash_instance_name
 from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.releases import board, overrides, rollouts
@@ -18,7 +19,6 @@ from registry.releases.instances import Counters, IntegrationReport, Refusal
 from registry.review import submitting
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
-from registry.services.catalog import entries
 from registry.support.errors import Conflict
 from tests import database
 from tests.api.conftest import make_token_client

@@ -9,6 +9,7 @@ from django.db import IntegrityError, transaction
 from django.utils import timezone
 
 from registry.authoring import lifecycle
+from registry.catalog import entries as catalogs
 from registry.models import (
     Environment,
     Event,
@@ -20,7 +21,6 @@ from registry.models import (
     ScheduledRelease,
 )
 from registry.releases import releases, schedules
-from registry.services.catalog import entries as catalogs
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.registry.releases.live_steps import approve_next
 from tests.states import shared_fixture

@@ -4,13 +4,13 @@ import pytest
 from django.test import Client
 
 from registry.authoring import revisions
+from registry.catalog import entries
 from registry.dead_letters import second_person
 from registry.models import Integration, Membership, Notice, Review, Role, System, Team
 from registry.review import approvals
 from registry.services import requirements
 from registry.services.accounts import machines
 from registry.services.accounts.people import Access
-from registry.services.catalog import entries
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data
 from tests.drafts import save_section

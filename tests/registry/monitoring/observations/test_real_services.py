@@ -12,12 +12,12 @@ from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
 from registry.authoring import revisions
+from registry.catalog import entries
 from registry.dead_letters.connecting import connections, topic_settings
 from registry.design.record import documents
 from registry.models import Integration, Measurement, Observation, ObservedDay, TelemetryServer
 from registry.monitoring.observations import comparing, drafts
 from registry.review import submitting
-from registry.services.catalog import entries
 from server.launching.ports import find_free_port
 from tests import letters, states, telemetry
 from tests.console.browsing import edit, sign_in

@@ -4,8 +4,8 @@ from functools import partial
 
 import pytest
 
+from registry.catalog import entries
 from registry.models import Environment, Organisation
-from registry.services.catalog import entries
 from registry.services.set_up import organisation
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

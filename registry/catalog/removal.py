@@ -8,6 +8,9 @@ from django.db.models import Q, QuerySet
 from django.forms import model_to_dict
 
 from registry.access import permissions
+from registry.catalog import mentions, needed_signers
+from registry.catalog.deletion_plans import DeletionPlan, list_names
+from registry.catalog.map_rows import MapFilters
 from registry.models import (
     TEAM_ROLES,
     ApprovalRule,
@@ -22,13 +25,9 @@ from registry.models import (
     Team,
     Token,
     Webhook,
-    mentions,
 )
-from registry.models.map_rows import MapFilters
 from registry.services import locks
 from registry.services.audit import events, person_changes
-from registry.services.catalog import needed_signers
-from registry.services.deletion_plans import DeletionPlan, list_names
 from registry.support.errors import Conflict
 
 Entry = Team | System | Environment

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from django.db.models import Model, QuerySet
 
-from registry.services.dependents import DEPENDENTS
+from registry.catalog.dependents import DEPENDENTS
 from registry.support.errors import Conflict
 
 MAX_NAMES = 20

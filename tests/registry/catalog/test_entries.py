@@ -2,9 +2,9 @@
 
 import pytest
 
+from registry.catalog import entries as catalogs
 from registry.design.record import documents
 from registry.models import Event, IndexedParty, Integration, Membership, Person, ReleaseCounter, System, Team
-from registry.services.catalog import entries as catalogs
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data
 from tests.drafts import save_section

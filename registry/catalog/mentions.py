@@ -8,11 +8,11 @@ from django.db.models import Exists, OuterRef, Q
 from django.db.models.fields.json import KT
 from django.db.models.functions import Concat
 
+from registry.models.authoring.free_text import FREE_TEXT
+from registry.models.authoring.index import IndexedSystem
+from registry.models.catalog import System
 from registry.support.shortening import shorten
 
-from .authoring.free_text import FREE_TEXT
-from .authoring.index import IndexedSystem
-from .catalog import System
 from .map_rows import MapFilters
 
 MAX_LISTED = 20

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
+from registry.catalog.deletion_plans import DeletionPlan
 from registry.models import TEAM_ROLES, ApprovalRule, Membership, Organisation, Review, ReviewMode, Role, Team
 from registry.services import coverage
-from registry.services.deletion_plans import DeletionPlan
 from registry.services.requirements import build_mode_requirement
 from registry.services.signers import filter_by_team_role, list_signers
 

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from registry.catalog import custom_fields, entries, removal
 from registry.models import CustomField, Event
-from registry.services.catalog import custom_fields, entries, removal
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 FIELD: dict[str, Any] = {"slug": "region", "name": "Region", "subject": "system", "kind": "text"}

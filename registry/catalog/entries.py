@@ -13,6 +13,8 @@ from django.db.models import OuterRef
 from django.db.models.functions import JSONArray
 
 from registry.access import permissions, scoping
+from registry.catalog import taken_names
+from registry.catalog.custom_fields import clean_system_values
 from registry.design.record import DesignRecord
 from registry.design.record.system_names import collect_spellings
 from registry.design.rules import Catalog
@@ -33,8 +35,6 @@ from registry.models import (
 from registry.models.monitoring import measurements
 from registry.services import locks, obstacles, search_entries, system_index
 from registry.services.audit import events, person_changes
-from registry.services.catalog import taken_names
-from registry.services.catalog.custom_fields import clean_system_values
 from registry.services.notifications import review_notices
 from registry.services.validation import Validator
 from registry.services.withholding import guards

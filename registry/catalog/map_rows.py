@@ -14,22 +14,16 @@ from django.db.models import Exists, F, FilteredRelation, JSONField, OuterRef, Q
 from registry.design.needs import POSSIBLE_READER, Involvement
 from registry.exporting.maps import Agreement, Contract, Event, Party, ServingEnvironment, System, Topic
 from registry.exporting.maps.graph import UNSIGNED
+from registry.models import catalog
+from registry.models.accounts.people import Team
+from registry.models.authoring.index import NEWEST_STATES, IndexedParty, IndexedSystem, IndexedTopic
+from registry.models.authoring.integration_columns import select_overview_value
+from registry.models.authoring.integrations import Integration
+from registry.models.authoring.revisions import Revision
+from registry.models.authoring.stages import is_unsigned_version
+from registry.models.live_periods import LivePeriod, is_live
+from registry.models.sql import ExistsForRow, Sql
 from registry.support.shortening import shorten, widen
-
-from . import catalog
-from .accounts.people import Team
-from .authoring.index import (
-    NEWEST_STATES,
-    IndexedParty,
-    IndexedSystem,
-    IndexedTopic,
-)
-from .authoring.integration_columns import select_overview_value
-from .authoring.integrations import Integration
-from .authoring.revisions import Revision
-from .authoring.stages import is_unsigned_version
-from .live_periods import LivePeriod, is_live
-from .sql import ExistsForRow, Sql
 
 MAX_NEAR = 400
 """The maximum number of integrations shown around one system, the nearest first."""
