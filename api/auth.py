@@ -11,8 +11,8 @@ from rest_framework.request import Request
 
 from api.bearer import parse_token
 from registry.access import permissions, scoping, withholding
+from registry.accounts import tokens
 from registry.models import Person, Token
-from registry.services.accounts import tokens
 from registry.support import origin
 from registry.support.errors import NotAllowed
 

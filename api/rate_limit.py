@@ -6,8 +6,8 @@ from django.conf import settings
 from rest_framework.request import Request
 from rest_framework.throttling import BaseThrottle
 
+from registry.accounts.counters import RateCounter
 from registry.models import Person, Token
-from registry.services.accounts.counters import RateCounter
 
 if TYPE_CHECKING:
     from rest_framework.views import APIView

@@ -26,7 +26,7 @@ import json
 from django.test import Client
 from registry.models import Environment, Person, System
 try:
-    from registry.services.accounts import tokens
+    from registry.accounts import tokens
 except ImportError:
     from registry.services import tokens
 people = {person.username: person for person in Person.objects.all()}

@@ -12,6 +12,7 @@ from typing import Any
 from celery import Task, shared_task
 from django.db import OperationalError, connection
 
+from registry.accounts import delegations
 from registry.authoring import attachments, lifecycle, rechecks, review_dates, surveys, uploads
 from registry.change_sets import previews, runs
 from registry.dead_letters import causes, design_sync, ledger, reasons
@@ -32,7 +33,6 @@ from registry.monitoring.promises import storing
 from registry.releases import instances, overrides, rollouts, schedules
 from registry.review import reminders
 from registry.services import obstacles, outbox
-from registry.services.accounts import delegations
 from registry.services.background import back_off, heartbeats, queues, turns
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up

@@ -16,12 +16,12 @@ from api.auth import get_person
 from api.configuration.shapes import Rotation, derive_shapes
 from api.endpoints import Endpoint
 from api.openapi_decorators import PAGING_PARAMETERS, describe
+from registry.accounts import tokens
 from registry.configuration.base import Fields, Resource, Saved, lock_configuration
 from registry.configuration.resources import RESOURCES
 from registry.configuration.tokens import Tokens
 from registry.configuration.validation import parse_entry
 from registry.models import Page, paginate
-from registry.services.accounts import tokens
 from registry.support.errors import Conflict
 
 UNPAGED = ("environments", "systems", "teams")

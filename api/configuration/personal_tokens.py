@@ -10,8 +10,8 @@ from api.endpoints import Endpoint
 from api.openapi_decorators import PAGING_PARAMETERS, describe
 from api.shapes import Page, Shape
 from registry.access import permissions
+from registry.accounts import holdings
 from registry.models import Token, paginate
-from registry.services.accounts import holdings
 
 
 class PersonalToken(Shape):

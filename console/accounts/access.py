@@ -11,8 +11,8 @@ from console.current_user import get_user
 from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import access as modes
 from registry.models import Person, filter_by_permission
-from registry.services.accounts import access as modes
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
 

@@ -22,8 +22,8 @@ from console.forms.common import get_form_status
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions, token_pauses
+from registry.accounts import delegations, tokens
 from registry.models import Delegation, Person, Token
-from registry.services.accounts import delegations, tokens
 from registry.support.errors import DomainError, Invalid
 from registry.support.shortening import shorten
 

@@ -16,11 +16,11 @@ from console.current_user import get_user
 from console.forms.action_forms import ActionForm, NumberField, TextField
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import delegations, grants, holdings, people, tokens
 from registry.dead_letters.redrives import jobs
 from registry.models import Membership, Person
 from registry.releases import schedules
 from registry.review import reviews
-from registry.services.accounts import delegations, grants, holdings, people, tokens
 from registry.services.notifications import webhooks
 from registry.services.reorganising import requests
 

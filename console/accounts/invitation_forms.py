@@ -13,12 +13,12 @@ from django.db.models import F, Q, Value
 from django.db.models.functions import Lower
 
 from console.accounts.people_forms import AccessForm, list_role_choices
+from registry.accounts.people import Access
 from registry.document.pasted import addresses
 from registry.document.pasted.addresses import Addressee
 from registry.document.pasted.tables import Question, UnclearTable
 from registry.models import Person, Team
 from registry.models.reorganisations import select_unmerged_teams
-from registry.services.accounts.people import Access
 from registry.support.names import derive_slug
 
 MAX_PEOPLE = 100

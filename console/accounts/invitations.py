@@ -14,9 +14,9 @@ from console.current_user import get_user
 from console.forms.common import add_form_errors
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import people
 from registry.models import Person
 from registry.models.reorganisations import select_unmerged_teams
-from registry.services.accounts import people
 from registry.services.set_up import inviting
 
 MAX_SUGGESTIONS = 500

@@ -12,7 +12,7 @@ from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
 from console.forms import form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
-from registry.services.accounts import links, passwords
+from registry.accounts import links, passwords
 from registry.support.errors import Conflict, NotAllowed
 
 NOT_SET_UP = (

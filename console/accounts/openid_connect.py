@@ -20,9 +20,9 @@ from django.utils import timezone
 from redis.exceptions import RedisError
 
 from console.requests import PageRequest
-from registry.services.accounts import provider_answers
-from registry.services.accounts.identities import Identity
-from registry.services.accounts.single_sign_on import MAX_PROOF_AGE
+from registry.accounts import provider_answers
+from registry.accounts.identities import Identity
+from registry.accounts.single_sign_on import MAX_PROOF_AGE
 from registry.support.errors import NotAllowed
 
 log = logging.getLogger(__name__)

@@ -17,8 +17,8 @@ from console.current_user import get_user
 from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import holdings
 from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Team, paginate
-from registry.services.accounts import holdings
 
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
 PAGE_SIZE = 25

@@ -9,9 +9,9 @@ from django.urls import reverse
 from django.utils.html import format_html
 from django.utils.text import capfirst
 
+from registry.accounts.people import Access, get_access
 from registry.models import Person, Team
 from registry.models.reorganisations import select_unmerged_teams
-from registry.services.accounts.people import Access, get_access
 
 MAX_CHECKBOXES = 60
 ROLES = {

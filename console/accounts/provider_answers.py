@@ -12,8 +12,8 @@ from console.forms import edit_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions, token_pauses
+from registry.accounts import access, provider_answers
 from registry.models import ProviderAnswer
-from registry.services.accounts import access, provider_answers
 
 MAX_ANSWERS = 30
 

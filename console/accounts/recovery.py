@@ -11,8 +11,8 @@ from console.current_user import get_user
 from console.forms.action_forms import ActionForm, NumberListField, TextField
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import people, recovery
 from registry.models import Person, Token
-from registry.services.accounts import people, recovery
 from registry.support.errors import DomainError
 
 

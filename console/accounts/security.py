@@ -23,10 +23,10 @@ from console.current_user import get_user
 from console.forms import form_pages, resent_forms
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
+from registry.accounts import passkeys, passwords, second_factors, sessions
+from registry.accounts import single_sign_on as provider
 from registry.design.quantities.plurals import format_count
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
-from registry.services.accounts import passkeys, passwords, second_factors, sessions
-from registry.services.accounts import single_sign_on as provider
 from registry.support.errors import NotAllowed
 
 SECRET = "new_authenticator_app"  # noqa: S105 - a key of the session

@@ -21,8 +21,8 @@ from django.views.decorators.http import require_POST
 from console.error_pages import EXPIRED_FORM, render_error
 from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest
+from registry.accounts import sessions
 from registry.models import Person
-from registry.services.accounts import sessions
 from registry.support.errors import DomainError
 
 YEAR_SECONDS = 365 * 24 * 60 * 60

@@ -19,8 +19,8 @@ from console.forms import form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import attempts, passkeys, passwords, second_factors
 from registry.models import Passkey, Person, SignIn
-from registry.services.accounts import attempts, passkeys, passwords, second_factors
 from registry.support.errors import NotAllowed
 
 PENDING = "pending_sign_in"

@@ -19,9 +19,9 @@ from console.current_user import get_user
 from console.forms import form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
+from registry.accounts import attempts, passkeys, second_factors, single_sign_on
+from registry.accounts.identities import Identity
 from registry.models import Passkey, Person, SignIn
-from registry.services.accounts import attempts, passkeys, second_factors, single_sign_on
-from registry.services.accounts.identities import Identity
 from registry.support.errors import DomainError, NotAllowed
 lazy from console.accounts import openid_connect
 

@@ -16,8 +16,8 @@ from console.forms import edit_pages, form_pages
 from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts import grants, passwords, people
 from registry.models import Person
-from registry.services.accounts import grants, passwords, people
 
 
 class CorrectionForm(ProfileForm):

@@ -18,6 +18,7 @@ from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, FlagField, NumberListField, TextField
 from console.requests import PageRequest
 from registry.access import permissions, scoping
+from registry.accounts.identities import Identity
 from registry.change_sets import previews, reading
 from registry.design.change_sets.edits import NO_ITEMS, Edit
 from registry.design.change_sets.summaries import SEPARATOR, Line, Summary
@@ -27,7 +28,6 @@ from registry.design.rules import RULES
 from registry.document.fields.quantity_fields import explain_problem, parse_value
 from registry.document.fields.text import format_for_control, parse_control
 from registry.models import ChangeSet, ChangeSetEntry, Role
-from registry.services.accounts.identities import Identity
 from registry.support.errors import DomainError, Invalid
 
 MAX_CELLS = 15_000

@@ -11,7 +11,7 @@ from django.utils.cache import add_never_cache_headers
 
 from console.forms.common import add_form_errors, get_form_status
 from console.requests import PageRequest
-from registry.services.accounts.attempts import TooManyAttempts
+from registry.accounts.attempts import TooManyAttempts
 from registry.support.errors import DomainError
 
 FormData = dict[str, Any]

@@ -10,8 +10,8 @@ from console.accounts.forms import AwayForm
 from console.current_user import get_user
 from console.forms.common import add_form_errors
 from console.requests import PageRequest
+from registry.accounts import delegations
 from registry.models import Delegation
-from registry.services.accounts import delegations
 from registry.support.errors import Invalid
 
 

@@ -17,10 +17,10 @@ from console.forms.action_forms import ActionForm, NumberListField
 from console.forms.form_pages import FormData, Link
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
+from registry.accounts import preferences
 from registry.inbox.action_rows import NEWS, ActionRow
 from registry.models import Notice, paginate
 from registry.services import locks
-from registry.services.accounts import preferences
 from registry.services.notifications import notices as notice_service
 from registry.services.operations import upgrade_notices
 

@@ -22,6 +22,7 @@ from console.lists.listings import clean_param
 from console.releases.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.accounts.identities import Identity
 from registry.authoring import across, revisions
 from registry.delivery import repeated_writes
 from registry.delivery.override_fitting import follow_operations
@@ -37,7 +38,6 @@ from registry.releases.forecasts import forecast_approval
 from registry.review import quick_changes, real_calls
 from registry.review.traffic import load_traffic
 from registry.services import coverage
-from registry.services.accounts.identities import Identity
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, DomainError, Invalid
 

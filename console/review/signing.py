@@ -18,6 +18,7 @@ from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
+from registry.accounts.identities import Identity
 from registry.authoring import consumers
 from registry.delivery import repeated_writes
 from registry.design.quantities.plurals import join_words
@@ -27,7 +28,6 @@ from registry.releases.forecasts import forecast_approval
 from registry.releases.plans.plan import StalePlan
 from registry.review import real_calls, reviews
 from registry.review.traffic import load_traffic
-from registry.services.accounts.identities import Identity
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
 

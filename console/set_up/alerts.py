@@ -17,12 +17,12 @@ from console.forms.common import get_form_status
 from console.requests import PageRequest
 from console.set_up import sdk_downloads
 from registry.access import permissions
+from registry.accounts import tokens
 from registry.models import Environment, Integration, LoadedRoutes, Person
 from registry.monitoring.alerting import connections, set_up
 from registry.monitoring.observations import servers as telemetry
 from registry.monitoring.server_access import Access
 from registry.monitoring.server_readings import Servers, load_servers
-from registry.services.accounts import tokens
 from registry.support import sdk_packages
 from registry.support.errors import Conflict, Invalid
 

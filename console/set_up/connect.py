@@ -23,6 +23,7 @@ from console.set_up import snippets
 from console.set_up.consumer_steps import LOOPS, list_addresses, list_consumer_steps
 from console.set_up.subscriptions import Subscription, find_broker_kind, list_subscriptions
 from registry.access import permissions
+from registry.accounts import tokens
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.websockets import to_socket_url
@@ -31,7 +32,6 @@ from registry.models.monitoring import minutes
 from registry.models.monitoring.messages import load_consumption
 from registry.models.releases.instances import REPORT_EVERY_SECONDS, SILENT_AFTER
 from registry.review.traffic import load_traffic
-from registry.services.accounts import tokens
 
 
 class ConnectForm(forms.Form):

@@ -16,8 +16,8 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest, View
 from console.set_up.organisation import set_up_with_first_account
 from registry.access import permissions
+from registry.accounts import links, passwords, people
 from registry.models import Person, SignIn
-from registry.services.accounts import links, passwords, people
 from registry.services.set_up import organisation
 from registry.support.errors import NotAllowed
 

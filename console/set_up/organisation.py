@@ -18,6 +18,7 @@ from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from console.set_up.forms import FirstAccountForm, NameForm, SetUpForm
 from registry.access import permissions
+from registry.accounts import passwords
 from registry.models import (
     CustomField,
     Organisation,
@@ -30,7 +31,6 @@ from registry.models import (
     count_capped,
     paginate,
 )
-from registry.services.accounts import passwords
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid
 

@@ -3,8 +3,8 @@
 from django import template
 from django.conf import settings
 
+from registry.accounts import second_factors, single_sign_on
 from registry.models import Person
-from registry.services.accounts import second_factors, single_sign_on
 
 register = template.Library()
 

@@ -9,6 +9,8 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.accounts import machines
+from registry.accounts.identities import Identity
 from registry.authoring import starting
 from registry.change_sets import drafts, reading, runs
 from registry.design.change_sets.edits import ASKED, Edit
@@ -16,8 +18,6 @@ from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Role, filter_by_permission
 from registry.review import reviews
-from registry.services.accounts import machines
-from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.notifications import change_set_notices
 from registry.services.validation import Validator, clean_line

@@ -9,6 +9,7 @@ from django.db.models import F
 from django.utils import timezone
 
 from registry.access import permissions, scoping
+from registry.accounts.identities import Identity
 from registry.change_sets import runs
 from registry.change_sets.effects import describe_forecast
 from registry.design.change_sets.summaries import Summary
@@ -17,7 +18,6 @@ from registry.design.record.findings import Severity
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Delegation, Person, Review, Role, SignOff, Thread
 from registry.releases.forecasts import forecast_approvals
 from registry.review import reviews
-from registry.services.accounts.identities import Identity
 from registry.support.errors import Conflict
 
 

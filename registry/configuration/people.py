@@ -7,11 +7,11 @@ from django.contrib.auth.models import Group
 from django.db.models import QuerySet
 
 from registry.access import permissions
+from registry.accounts import machines, people
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, refuse
 from registry.configuration.validation import suggest
 from registry.models import Person
 from registry.services import locks
-from registry.services.accounts import machines, people
 
 
 class PersonEntry(Entry):

@@ -8,9 +8,9 @@ from django.utils import timezone
 from pydantic import Field
 
 from registry.access import permissions
+from registry.accounts import tokens
 from registry.configuration.base import Entry, Fields, IdFacts, Reference, Resource, Saved, refuse
 from registry.models import Environment, Person, System, Token
-from registry.services.accounts import tokens
 
 DAY = timedelta(days=1)
 

@@ -6,9 +6,9 @@ from urllib.parse import parse_qsl, urlsplit
 
 from django.conf import settings
 
+from registry.accounts import tokens
 from registry.demo import services
 from registry.models import Environment, Person, System
-from registry.services.accounts import tokens
 
 DATABASE_OFFSET = 9
 """The offset from the registry's own Redis database to the one with the demo's streams."""

@@ -6,6 +6,7 @@ from typing import Literal
 
 from registry import importers
 from registry.access import permissions
+from registry.accounts import machines
 from registry.authoring import descriptions, integrations, readiness, revisions, unknown_fields, uploads, verdicts
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
@@ -17,7 +18,6 @@ from registry.importing import file_bases, planned_descriptions
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import requirements
-from registry.services.accounts import machines
 from registry.services.validation import Validator
 from registry.support.errors import Invalid
 

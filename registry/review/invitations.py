@@ -7,10 +7,10 @@ from django.db import transaction
 from django.db.models import Q
 
 from registry.access import permissions
+from registry.accounts import people
+from registry.accounts.people import Access
 from registry.catalog import entries
 from registry.models import SIDES, TEAM_ROLES, IndexedParty, Integration, Person, Role, Team
-from registry.services.accounts import people
-from registry.services.accounts.people import Access
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from django.db import transaction
 
 from registry.access import permissions
+from registry.accounts.identities import Identity
 from registry.authoring import putting_aside, revisions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Person, Review, Revision, Role
 from registry.review import reviews, submitting
 from registry.services import locks, requirements
-from registry.services.accounts.identities import Identity
 from registry.support.errors import Conflict
 
 

@@ -8,6 +8,8 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.access.permissions import RoleOffer
+from registry.accounts import passwords, single_sign_on
+from registry.accounts.identities import Identity
 from registry.authoring import descriptions, review_dates, revisions, verdicts
 from registry.authoring.revisions import format_subject
 from registry.design.diff import compare
@@ -32,8 +34,6 @@ from registry.releases.forecasts import Forecast, forecast_approval
 from registry.releases.plans.plan import StalePlan
 from registry.review import deprecations, grouping, pending, submitting, threads, traffic
 from registry.services import locks, obstacles, requirements
-from registry.services.accounts import passwords, single_sign_on
-from registry.services.accounts.identities import Identity
 from registry.services.audit import events
 from registry.services.notifications import draft_notices, lead_notices, review_notices
 from registry.services.validation import clean_text

@@ -9,6 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions, scoping
+from registry.accounts import machines
 from registry.authoring import consumers, readiness, verdicts
 from registry.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.design.diff import compare
@@ -16,7 +17,6 @@ from registry.design.record.findings import Finding, Severity
 from registry.models import Person, Review, Revision
 from registry.review import grouping, obstacles, pending
 from registry.services import locks, requirements
-from registry.services.accounts import machines
 from registry.services.audit import events
 from registry.services.notifications import lead_notices, review_notices
 from registry.services.validation import Validator

@@ -7,8 +7,8 @@ from datetime import timedelta
 from django.db import DatabaseError
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.models import Environment, Person, System
-from registry.services.accounts import tokens
 from registry.support.errors import DomainError
 from server.launching.processes import StartError
 

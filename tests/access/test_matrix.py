@@ -9,8 +9,8 @@ import pytest
 from django.test import Client
 from django.urls import resolve
 
+from registry.accounts import tokens
 from registry.models import Event, Person
-from registry.services.accounts import tokens
 from server.access import PERSONAL_ROUTES
 from tests import sample_data
 from tests.access import company

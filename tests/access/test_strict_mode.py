@@ -3,11 +3,11 @@
 import pytest
 
 from registry.access import permissions
+from registry.accounts import access
 from registry.authoring import integrations, labels, revisions
 from registry.dead_letters.content import contents
 from registry.models import Event, Membership, RedriveJob
 from registry.review import proposals, threads
-from registry.services.accounts import access
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data
 from tests.drafts import save_section

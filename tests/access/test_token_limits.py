@@ -6,8 +6,8 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import delegations, tokens
 from registry.models import Event, Person, Token
-from registry.services.accounts import delegations, tokens
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data, states
 

@@ -5,11 +5,11 @@ from collections.abc import Callable
 import pytest
 from django.test import Client
 
+from registry.accounts import tokens
 from registry.authoring import integrations, revisions
 from registry.catalog import entries as catalogs
 from registry.models import Integration, Person, Release, Review, Revision, Token
 from registry.review import submitting
-from registry.services.accounts import tokens
 from tests.api.checked import CheckedClient
 from tests.sample_data import Catalog, build_document
 from tests.states import shared_fixture

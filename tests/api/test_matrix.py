@@ -7,9 +7,9 @@ import pytest
 from django.urls import URLPattern
 
 from api.urls import urlpatterns
+from registry.accounts import tokens
 from registry.configuration.resources import RESOURCES
 from registry.models import Person, Revision
-from registry.services.accounts import tokens
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 

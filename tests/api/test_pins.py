@@ -10,9 +10,9 @@ import yaml
 from django.test import Client
 from django.urls import reverse
 
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.models import Event, Revision, Token
-from registry.services.accounts import tokens
 from registry.support import released_api
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from server.places import PROJECT

@@ -8,10 +8,10 @@ from urllib.parse import SplitResult, parse_qs, quote, urlencode, urljoin, urlsp
 
 from django.core.files.uploadedfile import SimpleUploadedFile
 
+from registry.accounts import tokens
 from registry.design.record import documents
 from registry.document.pickers import Names
 from registry.models import Environment, Integration, System
-from registry.services.accounts import tokens
 from tests import record_fields
 from tests.awkward import files, forms, operations, records, tour
 from tests.awkward.visitor import LINKS, find_route, parse_page, undone

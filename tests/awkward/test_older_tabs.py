@@ -15,6 +15,7 @@ from django.urls import reverse
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.accounts import tokens
 from registry.authoring import lifecycle, lists
 from registry.catalog import custom_fields
 from registry.importing import followed_sources
@@ -33,7 +34,6 @@ from registry.models import (
 )
 from registry.monitoring import synthetic_checks
 from registry.review import approvals
-from registry.services.accounts import tokens
 from registry.services.notifications import webhooks
 from server.places import PROJECT
 from tests.access import company

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from urllib.parse import quote
 
+from registry.accounts import tokens
 from registry.authoring import rechecks, surveys
 from registry.exporting import EXPORTERS
 from registry.models import System
@@ -11,7 +12,6 @@ from registry.monitoring.rendering import RENDERINGS
 from registry.releases.dialects import DIALECTS
 from registry.review import reminders
 from registry.services import obstacles, outbox
-from registry.services.accounts import tokens
 from tests.access import company
 from tests.awkward.visitor import UNCHANGING_PATHS
 

@@ -5,10 +5,10 @@ import time
 import pytest
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.models import ChangeSetRun, ChangeSetStep, Environment, Person, Release, Review, SignOff
 from registry.releases import instances, rollouts
 from registry.releases.plans.state import RolloutOptions
-from registry.services.accounts import tokens
 from registry.services.background import acting
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import reword

@@ -2,13 +2,13 @@
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.change_sets import starting
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import documents
 from registry.models import ChangeSet, Integration, Review, SignOff
 from registry.review import reviews
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.api.conftest import make_token_client
 from tests.change_sets import steps

@@ -10,12 +10,12 @@ from rest_framework.schemas.generators import EndpointEnumerator
 
 from console.lists.listings import DAY_LABELS, LISTINGS
 from console.urls import urlpatterns
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.catalog import entries as catalog_entries
 from registry.models import Integration, Person
 from registry.monitoring.promises import storing
 from registry.review import threads
-from registry.services.accounts import tokens
 from tests import letters, sample_data, states
 from tests.queries import QueryLimit
 

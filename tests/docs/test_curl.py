@@ -8,8 +8,8 @@ import subprocess
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import integrations, revisions
-from registry.services.accounts import tokens
 from server.places import PROJECT
 from tests import states
 from tests.api.conftest import issue_service_token as issue_service_token

@@ -10,6 +10,7 @@ from django.utils import timezone
 from playwright.sync_api import Page, expect
 from pytest_django.live_server_helper import LiveServer
 
+from registry.accounts import delegations
 from registry.demo import files
 from registry.models import (
     Alert,
@@ -24,7 +25,6 @@ from registry.models import (
 )
 from registry.monitoring import synthetic_checks
 from registry.review import approvals, reviews, threads
-from registry.services.accounts import delegations
 from registry.services.notifications import webhooks
 from tests.e2e.journey_steps import SIGNERS, fetch, issue_token
 from tests.e2e.writing import Author

@@ -18,11 +18,11 @@ django.setup()
 
 from django.db import Error, close_old_connections, connection  # noqa: E402
 
+from registry.accounts import tokens  # noqa: E402
 from registry.authoring import integrations  # noqa: E402
 from registry.models import Environment, Integration, Person, Release, System, Token  # noqa: E402
 from registry.releases import releases  # noqa: E402
 from registry.review import submitting  # noqa: E402
-from registry.services.accounts import tokens  # noqa: E402
 from tests import sample_data  # noqa: E402
 
 NAMES = ("orders-to-payments", "refunds", "vouchers", "invoices")

@@ -29,7 +29,7 @@ SELECT 'personal', 'old', 'old', repeat('0', 64), id, id, now() FROM registry_pe
 PROVE_AND_OPEN = """
 from django.test import Client
 from registry.models import Integration, Person, Release, SignOff
-from registry.services.accounts import access
+from registry.accounts import access
 call_command("verify", "--all")
 call_command("verify_trail")
 from registry.access import token_pauses

@@ -2,11 +2,11 @@
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import labels, lifecycle
 from registry.inbox import announcing
 from registry.models import Event, Integration, Notice, Person, Release
 from registry.review import threads
-from registry.services.accounts import tokens
 from registry.support.errors import NotAllowed
 from tests import states
 from tests.api.conftest import make_token_client

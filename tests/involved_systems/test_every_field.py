@@ -8,6 +8,7 @@ import re
 
 import pytest
 
+from registry.accounts import tokens
 from registry.catalog import entries, removal
 from registry.change_sets import previews
 from registry.design.record import documents
@@ -15,7 +16,6 @@ from registry.design.writing.copies import replace_parties
 from registry.design.writing.deriving import derive
 from registry.design.writing.places import RecordNode
 from registry.models import IndexedParty, Integration, Review, System
-from registry.services.accounts import tokens
 from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.change_sets import steps

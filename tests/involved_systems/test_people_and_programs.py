@@ -4,12 +4,12 @@ import json
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import corrections, revisions
 from registry.design.record import addresses, documents
 from registry.design.record.base import Part, holds_parts
 from registry.models import Integration, Review, Revision
 from registry.review import reviews
-from registry.services.accounts import tokens
 from registry.services.set_up import organisation
 from tests.api.conftest import make_token_client
 from tests.involved_systems.console_steps import submit_in_console

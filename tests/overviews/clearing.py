@@ -5,11 +5,11 @@ from datetime import timedelta
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.models import Environment, Integration, Notice, System
 from registry.monitoring.disruptions.announcing import announce
 from registry.monitoring.promises.evidence import load_evidence
 from registry.monitoring.promises.listing import check_promises
-from registry.services.accounts import tokens
 from tests.console.browsing import sign_in, text
 from tests.overviews.transfers import build_contract, build_document, go_live
 

@@ -10,13 +10,13 @@ from typing import Any
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.authoring import integrations, lifecycle, revisions
 from registry.catalog import entries
 from registry.models import Environment, Integration, Organisation, ReviewMode, Revision, Rollout, System
 from registry.releases import instances, releases, rollouts
 from registry.releases.plans.state import RolloutOptions
 from registry.review import submitting
-from registry.services.accounts import tokens
 from registry.support.errors import Conflict
 from tests import sample_data
 

@@ -6,8 +6,8 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.models import LivePeriod, PendingPromotion, Rollout
-from registry.services.accounts import tokens
 from tests import database
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in

@@ -7,6 +7,7 @@ import redis
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.dead_letters.connecting import depths, topic_settings
 from registry.delivery.reports import MessageCounts
 from registry.models import Integration, Observation, ObservedTopic, StoredCondition
@@ -16,7 +17,6 @@ from registry.monitoring.observations import comparing
 from registry.monitoring.promises import listing, storing
 from registry.monitoring.promises.evidence import load_evidence
 from registry.releases.instances import Counters
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.monitoring.alerting import versions

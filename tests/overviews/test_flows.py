@@ -10,9 +10,9 @@ import pytest
 from django.db import connection
 from django.test import Client
 
+from registry.accounts import tokens
 from registry.catalog import entries, removal
 from registry.models import IndexedContract, Integration, Person, System
-from registry.services.accounts import tokens
 from registry.support.errors import Conflict
 from tests.console.browsing import sign_in, text
 from tests.overviews import judge

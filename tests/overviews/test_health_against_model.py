@@ -10,6 +10,7 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.catalog import entries
 from registry.dead_letters import ledger
 from registry.models import (
@@ -25,7 +26,6 @@ from registry.models import (
 from registry.monitoring import call_results, sampling, scenario_results
 from registry.monitoring.promises import storing
 from registry.releases import checked_versions
-from registry.services.accounts import tokens
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in

@@ -7,6 +7,7 @@ from django.test import Client
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.accounts import tokens
 from registry.models import (
     Alertmanager,
     DeadLetterSource,
@@ -26,7 +27,6 @@ from registry.monitoring.gates.checks import is_possible
 from registry.monitoring.promises import evidence, listing, storing
 from registry.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.releases import overrides
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.console.monitoring.problems.firing import create_alert

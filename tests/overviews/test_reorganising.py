@@ -9,6 +9,7 @@ from django.test.utils import CaptureQueriesContext
 from model_bakery import baker
 
 from registry.access import permissions
+from registry.accounts import machines, people, tokens
 from registry.authoring import rechecks, revisions
 from registry.catalog import entries
 from registry.models import (
@@ -29,7 +30,6 @@ from registry.models import (
 from registry.releases import releases
 from registry.review import reviews
 from registry.services import obstacles
-from registry.services.accounts import machines, people, tokens
 from registry.services.reorganising import rights as named_rights
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data, states

@@ -6,13 +6,13 @@ import pytest
 from django.conf import settings
 from django.test import Client
 
+from registry.accounts import tokens
 from registry.dead_letters import ledger
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import depths
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, HealthPoint, Integration, System
 from registry.monitoring import sampling
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.on_call import ops_on_call as ops_on_call

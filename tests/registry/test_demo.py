@@ -17,6 +17,7 @@ from django.contrib.auth.hashers import PBKDF2PasswordHasher
 from django.core.management import CommandError, call_command
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.demo import files, letters, services
 from registry.demo.access_file import write_access_file
 from registry.demo.files import Step, Story
@@ -46,7 +47,6 @@ from registry.models import (
 from registry.models.monitoring import history, minutes
 from registry.monitoring import sampling
 from registry.releases import board, instances
-from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from tests.letters import count_imbalance
 

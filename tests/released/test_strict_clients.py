@@ -6,10 +6,10 @@ import re
 import pytest
 from pydantic import ValidationError
 
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.design.record import documents
 from registry.models import Revision
-from registry.services.accounts import tokens
 from registry.support import released_api
 from tests import sample_data
 from tests.access import company

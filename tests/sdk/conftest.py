@@ -19,10 +19,10 @@ from integration_registry import Integration as SdkIntegration
 from integration_registry import Registry
 from sdk_contract.provider import Provider
 
+from registry.accounts import tokens
 from registry.authoring import integrations, revisions
 from registry.models import Environment, Integration, Person, Release, Revision, System
 from registry.review import submitting
-from registry.services.accounts import tokens
 from server.launching.ports import find_free_port
 from server.launching.processes import stop_all, wrap_to_exit_with_parent
 from tests import sample_data

@@ -15,9 +15,9 @@ import pytest
 from sdk_contract.harness import Harness
 from sdk_contract.provider import Provider, Reply
 
+from registry.accounts import tokens
 from registry.authoring import integrations, revisions
 from registry.models import Environment, Organisation, Person, System
-from registry.services.accounts import tokens
 from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from server.places import PROJECT
 from tests import sample_data

@@ -15,8 +15,8 @@ import pytest
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.serving import Handler
 
+from registry.accounts import tokens
 from registry.models import Environment, Person, System
-from registry.services.accounts import tokens
 from server.demo.runtimes import SMALL_JVM
 from server.launching.ports import find_free_port
 from server.places import PROJECT

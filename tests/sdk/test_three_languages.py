@@ -10,10 +10,10 @@ from collections.abc import Iterator
 import pytest
 from sdk_contract.provider import Provider
 
+from registry.accounts import tokens
 from registry.models import Environment, Person, Revision, Rollout, System
 from registry.releases import board, releases, rollouts
 from registry.releases.plans.state import RolloutOptions
-from registry.services.accounts import tokens
 from server.places import PROJECT
 from tests.sdk.conftest import ENVIRONMENT, Change
 from tests.sdk.languages import require_java, require_node

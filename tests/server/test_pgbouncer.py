@@ -9,7 +9,7 @@ import httpx
 import pytest
 from django.urls import get_resolver
 
-from registry.services.accounts import tokens
+from registry.accounts import tokens
 from server.launching.ports import find_free_port
 from server.launching.unprivileged import drops_to_nobody, wrap_unprivileged
 from tests.console.browsing import sign_in

@@ -56,7 +56,7 @@ PATHS_BY_GROUP = {
         "{registry/telemetry,registry/monitoring/rendering,registry/design/alerts,tests/tools/callers}/**",
         "registry/monitoring/{alerting,observations}/**",
     ),
-    "servers": ("{server,deploy,registry/demo,registry/services/accounts,tests/tools/keycloak}/**", "manage.py"),
+    "servers": ("{server,deploy,registry/demo,registry/accounts,tests/tools/keycloak}/**", "manage.py"),
     "image": (
         "{deploy,docs/operate,server/installation,registry/services/operations}/**",
         "{Dockerfile,.dockerignore,*compose*.yml}",

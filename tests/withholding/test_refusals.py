@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.accounts import machines, people
 from registry.authoring import corrections, house_rules, integrations, labels
 from registry.catalog import custom_fields
 from registry.importing import followed_sources, sheet_imports
@@ -15,7 +16,6 @@ from registry.monitoring.alerting import connections
 from registry.monitoring.observations import name_rules, servers
 from registry.monitoring.server_access import Access
 from registry.review import approvals
-from registry.services.accounts import machines, people
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.notifications import webhooks
 from registry.services.set_up import organisation

@@ -16,6 +16,7 @@ from model_bakery import baker
 
 from registry import exporting
 from registry.access.withholding import mask_column
+from registry.accounts import tokens
 from registry.authoring import attachments, descriptions, lifecycle, rechecks, revisions, uploads
 from registry.design.change_sets.summaries import Summary
 from registry.design.record import documents
@@ -24,7 +25,6 @@ from registry.models import ChangeSet, Environment, Event, Integration, OutboxMe
 from registry.review import submitting, threads
 from registry.review.evidence_files import check
 from registry.services import outbox
-from registry.services.accounts import tokens
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data, states

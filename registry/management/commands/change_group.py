@@ -4,8 +4,8 @@ from typing import Any
 
 from django.core.management.base import CommandError, CommandParser
 
+from registry.accounts import grants
 from registry.management.base import RegistryCommand
-from registry.services.accounts import grants
 from registry.support.errors import Invalid
 
 

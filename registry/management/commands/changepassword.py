@@ -6,8 +6,8 @@ from typing import Any
 from django.contrib.auth.management.commands import changepassword
 from django.db import transaction
 
+from registry.accounts import passwords
 from registry.models import Person
-from registry.services.accounts import passwords
 
 
 class Command(changepassword.Command):

@@ -5,8 +5,8 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import CommandError, CommandParser
 
+from registry.accounts import links, people
 from registry.management.base import RegistryCommand
-from registry.services.accounts import links, people
 from registry.support.errors import Invalid
 
 

@@ -1,7 +1,7 @@
 """Creates an account for someone who can't be invited by e-mail."""
 
+from registry.accounts import people
 from registry.management.commands import create_administrator
-from registry.services.accounts import people
 
 
 class Command(create_administrator.Command):

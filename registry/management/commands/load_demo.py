@@ -14,6 +14,7 @@ from django.core.management.base import CommandError
 from django.db import transaction
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.catalog import entries
 from registry.demo import files
@@ -26,7 +27,6 @@ from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, OutboxMessage, Person, System, Team
 from registry.monitoring.promises import storing
 from registry.review import reviews, submitting
-from registry.services.accounts import tokens
 from registry.services.set_up import organisation
 
 CATALOG_AGE, WRITING_TIME, LIFECYCLE_AGE = timedelta(days=95), timedelta(hours=20), timedelta(days=17)

@@ -7,9 +7,9 @@ from django.conf import settings
 from django.contrib.sessions.models import Session
 from django.utils import timezone
 
+from registry.accounts import provider_answers
 from registry.authoring import draft_history
 from registry.models import Notice, ProviderAnswer, SignIn
-from registry.services.accounts import provider_answers
 
 MAIL_FILE_RETENTION = timedelta(days=30)
 MAX_NOTICES_AT_ONCE = 100_000

@@ -5,10 +5,10 @@ from dataclasses import dataclass
 
 from django.db import transaction
 
+from registry.accounts import invitations, people
 from registry.catalog import entries
 from registry.models import Person, Team
 from registry.services import locks
-from registry.services.accounts import invitations, people
 from registry.support.errors import DomainError
 
 

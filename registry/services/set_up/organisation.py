@@ -7,13 +7,13 @@ from typing import get_args
 from django.db import transaction
 
 from registry.access import permissions
+from registry.accounts import people
 from registry.authoring import attachments, review_dates
 from registry.catalog import entries
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode
 from registry.services import locks
-from registry.services.accounts import people
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards

@@ -7,9 +7,9 @@ from random import Random
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import single_sign_on
+from registry.accounts.identities import Identity
 from registry.models import Person, Token
-from registry.services.accounts import single_sign_on
-from registry.services.accounts.identities import Identity
 from tests.access.sequences.model import ROLES, TEAMS, Account
 from tests.console.accounts.steps import NEW_PASSWORD_FORM, get_mailed_link
 from tests.console.browsing import edit, sign_in

@@ -12,12 +12,12 @@ import pytest
 import yaml
 from integration_registry.__main__ import main
 
+from registry.accounts import tokens
 from registry.authoring import corrections, integrations, revisions
 from registry.design.record import addresses, documents
 from registry.importing import followed_sources
 from registry.importing.description_updates import Selection
 from registry.models import Event, Integration, Review, Revision
-from registry.services.accounts import tokens
 from tests import sample_data, states
 from tests.drafts import save_section
 from tests.registry.design.compatibility.sample_apis import describe_call

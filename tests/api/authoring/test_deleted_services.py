@@ -4,11 +4,11 @@ import json
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.design.record import documents
 from registry.importers.reading import archives
 from registry.models import Integration, Revision
-from registry.services.accounts import tokens
 from tests import states
 from tests.registry.authoring.described_api import API, submit
 

@@ -11,8 +11,8 @@ from integration_registry.__main__ import main
 from integration_registry.mcp_server import build_server
 from mcp import Client, StdioServerParameters
 
+from registry.accounts import tokens
 from registry.models import Event, Integration, Review, Revision
-from registry.services.accounts import tokens
 
 SLUG = "orders-to-payments"
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -5,9 +5,9 @@ import json
 import pytest
 from integration_registry.__main__ import main
 
+from registry.accounts import tokens
 from registry.authoring import verdicts
 from registry.models import Integration, Review
-from registry.services.accounts import tokens
 from tests import sample_data
 
 SLUG = "orders-to-payments"

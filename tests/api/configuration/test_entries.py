@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from registry.accounts import machines, people
 from registry.configuration.resources import RESOURCES
 from registry.models import (
     DeadLetterSource,
@@ -17,7 +18,6 @@ from registry.models import (
     System,
     Webhook,
 )
-from registry.services.accounts import machines, people
 from registry.services.audit.event_names import LABELS
 from tests import letters
 from tests.api.conftest import make_token_client

@@ -10,10 +10,10 @@ import yaml
 from integration_registry.__main__ import main
 from integration_registry.records import files
 
+from registry.accounts import tokens
 from registry.configuration.resources import RESOURCES
 from registry.design.record import SECTIONS
 from registry.models import Event, OutboxMessage, Person, System, Team, Token
-from registry.services.accounts import tokens
 from tests.sample_data import build_document, get_group
 
 EXAMPLE = Path(__file__).parents[3] / "docs/examples/company"

@@ -10,8 +10,8 @@ import pytest
 from api.guide import examples
 from api.guide.contents import index_operations
 from api.openapi import build_description
+from registry.accounts import tokens
 from registry.models import Environment, Override, Review, Revision
-from registry.services.accounts import tokens
 from tests.programs import find_program
 from tests.sample_data import create_person
 

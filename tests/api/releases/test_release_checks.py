@@ -11,13 +11,13 @@ from django.utils import timezone
 from integration_registry.__main__ import main
 from model_bakery import baker
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.catalog import entries
 from registry.models import Alertmanager, Integration, LoadedRoutes, Person
 from registry.monitoring.rendering.routing_tree import parse_routes
 from registry.releases import releases
 from registry.releases.instances import Counters
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.api.conftest import ClientFactory
 from tests.console.browsing import sign_in, text

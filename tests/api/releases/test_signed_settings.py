@@ -11,12 +11,12 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.catalog import entries as catalogs
 from registry.models import Environment, Integration, Person, Release, Revision, Token
 from registry.releases import releases
 from registry.review import submitting
-from registry.services.accounts import tokens
 from registry.support import signing
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client

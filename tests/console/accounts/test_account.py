@@ -7,8 +7,8 @@ from django.core.cache import cache
 from django.test import Client
 from django.urls import reverse
 
+from registry.accounts import passwords, tokens
 from registry.models import Person, Token
-from registry.services.accounts import passwords, tokens
 from tests import sample_data
 from tests.console.browsing import markup
 

@@ -7,9 +7,9 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.accounts import delegations, invitations, people, tokens
+from registry.accounts.people import Access
 from registry.models import Delegation, Person, Team
-from registry.services.accounts import delegations, invitations, people, tokens
-from registry.services.accounts.people import Access
 from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.change_sets.steps import deliver_mails

@@ -7,8 +7,8 @@ import httpx
 import pytest
 from django.test import Client
 
+from registry.accounts import people
 from registry.models import Person, ProviderAnswer, SignOff
-from registry.services.accounts import people
 from tests.console.accounts.identity_provider import get_redirect_url, start_signing
 from tests.console.accounts.steps import is_signed_in
 from tests.tools.keycloak import run_keycloak

@@ -11,10 +11,10 @@ from django.core import mail
 from django.core.management import call_command
 from django.test import Client
 
+from registry.accounts import links
 from registry.models import OutboxMessage, Person
 from registry.review import reviews
 from registry.services import outbox
-from registry.services.accounts import links
 from registry.services.audit import events
 from registry.support.errors import NotAllowed
 from tests.console.accounts.steps import (

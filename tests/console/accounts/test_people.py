@@ -8,13 +8,13 @@ from django.core.management import CommandError, call_command
 from django.test import Client
 
 from console.accounts import people_forms
+from registry.accounts import people, tokens
+from registry.accounts.people import Access
 from registry.models import (
     Event,
     Person,
     Team,
 )
-from registry.services.accounts import people, tokens
-from registry.services.accounts.people import Access
 from tests.console.accounts.steps import (
     NEW_PASSWORD,
     NEW_PASSWORD_FORM,

@@ -10,10 +10,10 @@ from model_bakery import baker
 
 from registry import tasks
 from registry.access import permissions
+from registry.accounts import delegations, holdings, machines, people, tokens
+from registry.accounts.people import Access
 from registry.dead_letters.redrives import reports
 from registry.models import Event, Membership, Notice, OutboxMessage, Person, RedriveJob, Webhook
-from registry.services.accounts import delegations, holdings, machines, people, tokens
-from registry.services.accounts.people import Access
 from registry.support.errors import Invalid
 from server.launching.ports import find_free_port
 from tests import letters, sample_data

@@ -7,10 +7,10 @@ import pytest
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.accounts import grants, machines, people, tokens
+from registry.accounts.people import Access
 from registry.catalog import entries
 from registry.models import ChainCheckpoint, Person
-from registry.services.accounts import grants, machines, people, tokens
-from registry.services.accounts.people import Access
 from registry.services.audit import events, integrity
 from tests import sample_data
 from tests.api.conftest import make_token_client

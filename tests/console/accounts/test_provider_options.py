@@ -10,9 +10,9 @@ from django.utils import timezone
 
 from console.accounts import openid_connect
 from registry.access import token_pauses
+from registry.accounts import links, people, recovery, tokens
+from registry.accounts.people import Access
 from registry.models import Event, Person, ProviderAnswer, SignOff
-from registry.services.accounts import links, people, recovery, tokens
-from registry.services.accounts.people import Access
 from registry.services.operations import deploy_checks
 from registry.support.errors import Conflict
 from tests import sample_data

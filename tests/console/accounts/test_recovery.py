@@ -3,8 +3,8 @@
 import pytest
 from django.test import Client
 
+from registry.accounts import passwords, tokens
 from registry.models import Person
-from registry.services.accounts import passwords, tokens
 from tests.console.accounts.steps import (
     NEW_PASSWORD,
     NEW_PASSWORD_FORM,

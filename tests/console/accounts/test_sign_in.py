@@ -7,8 +7,8 @@ from django.core.cache import cache
 from django.test import Client
 from prometheus_client import REGISTRY
 
+from registry.accounts import links, passwords, second_factors
 from registry.models import Event, Passkey, Person, RecoveryCode, SignIn
-from registry.services.accounts import links, passwords, second_factors
 from registry.support.errors import NotAllowed
 from tests.console.accounts.steps import (
     NEW_PASSWORD,

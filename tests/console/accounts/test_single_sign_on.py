@@ -12,10 +12,10 @@ from django.core.management import call_command
 from django.test import Client
 from model_bakery import baker
 
+from registry.accounts import people
+from registry.accounts.people import Access
 from registry.models import Environment, Integration, Person, SignOff
 from registry.review import reviews, threads
-from registry.services.accounts import people
-from registry.services.accounts.people import Access
 from server.config.single_sign_on import parse_group_mapping
 from server.places import PROJECT
 from tests import letters, sample_data

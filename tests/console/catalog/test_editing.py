@@ -8,12 +8,12 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.accounts import tokens
 from registry.authoring import integrations, revisions
 from registry.catalog import entries as catalogs
 from registry.models import Environment, Integration, Person, Review, System, Team
 from registry.releases import releases
 from registry.review import submitting
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.console import browsing, marks
 from tests.console.browsing import text

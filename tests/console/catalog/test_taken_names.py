@@ -7,10 +7,10 @@ import pytest
 from django.urls import reverse
 from model_bakery import baker
 
+from registry.accounts import tokens
 from registry.configuration import plans
 from registry.models import CustomField, Environment, Role, System, Team
 from registry.review import invitations
-from registry.services.accounts import tokens
 from registry.support.errors import Invalid
 from tests.api.conftest import make_token_client
 from tests.console.browsing import edit, sign_in, text

@@ -6,6 +6,7 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.accounts import tokens
 from registry.dead_letters import actions, edits, failure_headers
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import earlier_messages, refreshing
@@ -13,7 +14,6 @@ from registry.dead_letters.content import content_search, contents, credentials,
 from registry.dead_letters.content.masking import HIDDEN
 from registry.design import card_numbers
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.console.dead_letters.masks import list_clear_text, set_masks

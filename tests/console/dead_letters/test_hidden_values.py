@@ -11,6 +11,7 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.dead_letters import ledger, sources
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import payloads
@@ -25,7 +26,6 @@ from registry.models import (
     Person,
     RedriveJob,
 )
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.letters import collect

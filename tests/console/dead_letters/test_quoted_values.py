@@ -10,6 +10,7 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
+from registry.accounts import tokens
 from registry.dead_letters import actions, causes, edits
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import refreshing
@@ -17,7 +18,6 @@ from registry.dead_letters.content import masking, payloads
 from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.console.dead_letters.masks import list_clear_text, set_masks

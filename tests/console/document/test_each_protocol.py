@@ -3,13 +3,13 @@
 import pytest
 from django.test import Client
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.delivery import document as delivery
 from registry.design.record import documents
 from registry.exporting import EXPORTERS
 from registry.models import Release, System
 from registry.releases.dialects import DIALECTS
-from registry.services.accounts import tokens
 from tests import states
 from tests.console.browsing import text
 from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, load_revision, run_command, start, store

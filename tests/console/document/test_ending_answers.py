@@ -3,10 +3,10 @@
 import pytest
 from django.test import Client
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.models import Revision
 from registry.review import proposals, submitting, threads
-from registry.services.accounts import tokens
 from tests.console.browsing import form, sign_in
 from tests.console.document.blocks import load_revision
 

@@ -8,12 +8,12 @@ from django.db.models import CASCADE, ForeignObjectRel
 from model_bakery import baker
 
 from registry import models
+from registry.accounts import tokens
 from registry.authoring import corrections, integrations
 from registry.catalog import entries
 from registry.catalog.dependents import DEPENDENTS
 from registry.design.record import DesignRecord, documents
 from registry.review import reviews, threads
-from registry.services.accounts import tokens
 from tests.console.browsing import form, sign_in, text
 from tests.drafts import save_section
 

@@ -9,9 +9,9 @@ from django.core.cache import cache
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import delegations
 from registry.models import ApprovalRule, Comment, Person, Review, Revision, Role, SignOff, Thread, Visit
 from registry.review import approvals, reviews, submitting, threads
-from registry.services.accounts import delegations
 from tests import sample_data
 from tests.console.browsing import markup, sign_in
 from tests.console.document.blocks import parse

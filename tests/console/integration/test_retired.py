@@ -2,10 +2,10 @@
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import lifecycle, revisions
 from registry.models import Person
 from registry.releases import overrides
-from registry.services.accounts import tokens
 from tests.console.browsing import form, sign_in, text
 from tests.reporting import SLUG, send_report
 

@@ -5,11 +5,11 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.delivery.unserved_store import MAX_NAMES
 from registry.models import Integration, Person, Review, TrafficDay, TrafficMinute, TrafficTotal, UnservedDay
 from registry.monitoring import sampling
-from registry.services.accounts import tokens
 from tests.api.conftest import make_token_client
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, parse, start

@@ -8,12 +8,12 @@ import pytest
 from django.utils import timezone
 from integration_registry import OfflineRegistry
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.models import InstanceReport, Release
 from registry.monitoring.gates import release_checks
 from registry.monitoring.promises import storing
 from registry.review import submitting
-from registry.services.accounts import tokens
 from tests.api.conftest import make_token_client
 from tests.api.releases.promises import find_promise
 from tests.console.browsing import sign_in, text

@@ -9,8 +9,8 @@ import httpx
 import pytest
 from integration_registry import OfflineRegistry
 
+from registry.accounts import tokens
 from registry.models import Override, Release
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text

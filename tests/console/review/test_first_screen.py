@@ -5,11 +5,11 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.accounts import delegations
 from registry.authoring import revisions
 from registry.design.record import documents
 from registry.models import Membership
 from registry.review import submitting
-from registry.services.accounts import delegations
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import parse, read_text
 

@@ -9,10 +9,10 @@ import zipfile
 import pytest
 from django.core.management import call_command
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.models import Event, Membership, Review, SignOff, Team
 from registry.review import reviews
-from registry.services.accounts import tokens
 from registry.services.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text

@@ -2,7 +2,7 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
-from registry.services.accounts import tokens
+from registry.accounts import tokens
 from tests.monitoring.alerting.servers import run_monitoring
 from tests.monitoring.alerting.versions import SLUG, Design
 

@@ -11,12 +11,12 @@ import yaml
 from django.utils import timezone
 from integration_registry.__main__ import main
 
+from registry.accounts import tokens
 from registry.design.alerts.routes import Route
 from registry.monitoring.alerting import alertmanager_reading, connections, rule_reading
 from registry.monitoring.observations import servers
 from registry.monitoring.rendering.alertmanager import get_secret_path
 from registry.monitoring.server_access import Access
-from registry.services.accounts import tokens
 from server.demo import alerting
 from server.launching.ports import find_free_port
 from server.launching.processes import stop

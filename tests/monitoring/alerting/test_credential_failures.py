@@ -12,11 +12,11 @@ from integration_registry import BearerToken, Registry
 from sdk_contract.provider import Provider
 
 from registry import tasks
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.models import Instance, Notice, System, TrafficMinute, TrafficTotal
 from registry.releases import instances
 from registry.releases.instances import Counters, IntegrationReport
-from registry.services.accounts import tokens
 from tests import sample_data, states
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, select

@@ -12,6 +12,7 @@ from django.test import Client
 from django.utils import timezone
 from sdk_contract.provider import Provider, Reply
 
+from registry.accounts import tokens
 from registry.dead_letters.connecting import depths, topic_settings
 from registry.models import Integration, ObservedTopic, Person, to_version
 from registry.monitoring import promql, sampling, scenario_results, synthetic_checks, synthetic_runs
@@ -21,7 +22,6 @@ from registry.monitoring.promises.listing import check_promises, list_visible
 from registry.monitoring.rendering.proof_rules import LOADED_RULES
 from registry.releases import overrides
 from registry.releases.instances import Breaker, Counters
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console import browsing
 from tests.console.marks import read_rows, select

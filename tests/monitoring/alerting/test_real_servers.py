@@ -9,11 +9,11 @@ import pytest
 import yaml
 from integration_registry.alert_sync.merging import Merger
 
+from registry.accounts import tokens
 from registry.authoring import lifecycle
 from registry.models import Alert, Event, Integration, Release
 from registry.monitoring import prometheus
 from registry.monitoring.gates import release_checks
-from registry.services.accounts import tokens
 from tests.console import browsing
 from tests.console.marks import read
 from tests.monitoring.alerting import versions

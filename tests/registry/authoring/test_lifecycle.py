@@ -20,6 +20,7 @@ from hypothesis.stateful import (
     run_state_machine_as_test,
 )
 
+from registry.accounts import delegations
 from registry.authoring import integrations, revisions
 from registry.models import (
     FIVE_ROLES,
@@ -35,7 +36,6 @@ from registry.models import (
     Thread,
 )
 from registry.review import reviews, submitting, threads
-from registry.services.accounts import delegations
 from registry.services.audit import integrity
 from registry.support.errors import DomainError
 from tests import sample_data

@@ -8,12 +8,12 @@ import psycopg
 import pytest
 from django.db import transaction
 
+from registry.accounts import tokens
 from registry.delivery import release_loading, snapshot_file
 from registry.delivery.feed import Feed
 from registry.delivery.snapshot import Change, Snapshot
 from registry.models import Integration, Person, Release, ReleaseCounter, Token
 from registry.releases import releases
-from registry.services.accounts import tokens
 from tests.api.conftest import TokenFactory
 from tests.api.conftest import issue_service_token as issue_service_token
 from tests.database import database_url

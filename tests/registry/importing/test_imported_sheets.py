@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 from django.db import transaction
 
+from registry.accounts import tokens
 from registry.authoring import integrations, uploads
 from registry.models import System, Team
-from registry.services.accounts import tokens
 from tests.sample_data import get_group
 from tests.sheets import plan_sheet
 

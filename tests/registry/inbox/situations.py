@@ -6,12 +6,12 @@ from django.conf import settings
 from django.utils import timezone
 from model_bakery import baker
 
+from registry.accounts import people
 from registry.catalog import entries
 from registry.dead_letters.redrives import jobs
 from registry.models import ChangeSet, Environment, Integration, Reorganisation, Team
 from registry.releases import overrides, releases
 from registry.review import reviews, threads
-from registry.services.accounts import people
 from tests import background, letters, reporting, sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells

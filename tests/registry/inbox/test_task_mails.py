@@ -12,6 +12,7 @@ from django.db import connection
 from django.utils import timezone
 
 from registry import tasks
+from registry.accounts import delegations, passwords
 from registry.authoring import lifecycle
 from registry.dead_letters import ledger
 from registry.inbox import announcing
@@ -20,7 +21,6 @@ from registry.inbox.tasks import load_tasks
 from registry.models import DeadLetter, DeadLetterSource, Notice, OutboxMessage, Person, Role
 from registry.review import invitations, reminders
 from registry.review.invitations import Position
-from registry.services.accounts import delegations, passwords
 from tests import letters, sample_data
 from tests.awkward.visitor import parse_page
 from tests.change_sets import steps

@@ -7,12 +7,12 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.catalog import entries
 from registry.models import Environment, Integration, Person, SyntheticCheck
 from registry.monitoring import synthetic_runs
 from registry.review import submitting
-from registry.services.accounts import tokens
 from tests.api.conftest import make_token_client
 
 API = "/api/v1/integrations/orders-to-payments"

@@ -10,6 +10,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from api.releases import shapes
+from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.catalog import entries
 from registry.delivery.rollouts import hash_instance_name
@@ -17,7 +18,6 @@ from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.releases import board, overrides, rollouts
 from registry.releases.instances import Counters, IntegrationReport, Refusal
 from registry.review import submitting
-from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.support.errors import Conflict
 from tests import database

@@ -5,11 +5,11 @@ from typing import Any
 
 from django.utils import timezone
 
+from registry.accounts import delegations
 from registry.models import (
     Delegation,
     Person,
 )
-from registry.services.accounts import delegations
 
 
 def delegate(holder: Person, to: Person, **fields: Any) -> Delegation:

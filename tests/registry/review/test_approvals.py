@@ -10,6 +10,7 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.access import permissions
+from registry.accounts import delegations, people
 from registry.models import (
     ApprovalRule,
     Delegation,
@@ -23,7 +24,6 @@ from registry.models import (
     SignOff,
 )
 from registry.review import approvals, reviews, submitting
-from registry.services.accounts import delegations, people
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data

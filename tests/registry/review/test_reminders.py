@@ -7,10 +7,10 @@ import pytest
 from django.core.cache import cache
 from django.utils import timezone
 
+from registry.accounts import delegations
 from registry.catalog import entries as catalogs
 from registry.models import Event, Membership, Notice, OutboxMessage, Person, Review
 from registry.review import reminders, reviews
-from registry.services.accounts import delegations
 from registry.services.notifications import notices, review_notices
 from tests import sample_data
 

@@ -3,14 +3,14 @@
 import pytest
 from django.test import Client
 
+from registry.accounts import machines
+from registry.accounts.people import Access
 from registry.authoring import revisions
 from registry.catalog import entries
 from registry.dead_letters import second_person
 from registry.models import Integration, Membership, Notice, Review, Role, System, Team
 from registry.review import approvals
 from registry.services import requirements
-from registry.services.accounts import machines
-from registry.services.accounts.people import Access
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data
 from tests.drafts import save_section

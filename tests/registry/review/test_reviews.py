@@ -7,6 +7,7 @@ import pytest
 from django.core.cache import cache
 
 from registry.access import permissions
+from registry.accounts import attempts, passwords
 from registry.authoring import lifecycle, revisions
 from registry.models import (
     ROLE_SECTIONS,
@@ -22,7 +23,6 @@ from registry.models import (
     find_version,
 )
 from registry.review import proposals, reviews, submitting, threads
-from registry.services.accounts import attempts, passwords
 from registry.support import signing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
 from tests import sample_data

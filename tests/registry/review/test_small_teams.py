@@ -5,14 +5,14 @@ import json
 import pytest
 from django.db import IntegrityError, transaction
 
+from registry.accounts import machines
+from registry.accounts.people import Access
 from registry.authoring import labels, revisions
 from registry.catalog import entries
 from registry.design.record.findings import Severity
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
 from registry.review import approvals, reviews, verification
 from registry.services import coverage
-from registry.services.accounts import machines
-from registry.services.accounts.people import Access
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed

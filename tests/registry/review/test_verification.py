@@ -17,11 +17,11 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.accounts import delegations
 from registry.authoring import exports
 from registry.models import Integration, Person, Release, Review, SignOff
 from registry.review import evidence, reviews, verification
 from registry.review.evidence_files import check
-from registry.services.accounts import delegations
 from registry.support import signing
 from tests.registry.review.bundles import rewrite_checksums, unpack_bundle
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.models import Membership
 from registry.search import file_names, finder, question
-from registry.services.accounts import tokens
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in

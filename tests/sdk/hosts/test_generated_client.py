@@ -4,9 +4,9 @@ import shutil
 from pathlib import Path
 
 from api.openapi import build_description
+from registry.accounts import tokens
 from registry.models import Environment, Person, System
 from registry.monitoring.rendering import RENDERINGS
-from registry.services.accounts import tokens
 from tests.sample_data import get_group
 from tests.sdk.conftest import ENVIRONMENT
 from tests.sdk.hosts.running import find_python_tool

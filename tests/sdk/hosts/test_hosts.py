@@ -12,9 +12,9 @@ from sdk_contract import registry as scripted
 from sdk_contract.certificates import server_context, write_certificate
 from sdk_contract.provider import Provider
 
+from registry.accounts import tokens
 from registry.models import Environment, Instance, Person, System
 from registry.releases import overrides
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.sdk.conftest import ENVIRONMENT, SLUG, is_served, wait_until
 from tests.sdk.hosts.running import GUNICORN, WSGI_SERVERS, Service

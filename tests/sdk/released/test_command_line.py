@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
+from registry.accounts import tokens
 from registry.models import Review
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.released.running import LAST_RELEASE
 

@@ -6,8 +6,8 @@ from contextlib import ExitStack
 
 import pytest
 
+from registry.accounts import tokens
 from registry.models import Environment, Person, SharedLimit, System
-from registry.services.accounts import tokens
 from tests.released.running import LAST_RELEASE
 from tests.sdk.conftest import ENVIRONMENT, is_served, wait_until
 from tests.sdk.released.checkouts import TODAY

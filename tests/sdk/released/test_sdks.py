@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
+from registry.accounts import tokens
 from registry.models import InstanceReport, Organisation, Person, System
-from registry.services.accounts import tokens
 from registry.support.sdk_packages import RELEASED_FOLDER
 from tests.consumed_topic import build_consumer_document
 from tests.released.running import LAST_RELEASE

@@ -2,9 +2,9 @@
 
 import shlex
 
+from registry.accounts import tokens
 from registry.demo.access_file import write_access_file
 from registry.models import Person, Token
-from registry.services.accounts import tokens
 from server.demo.first_request import describe_first_request
 
 

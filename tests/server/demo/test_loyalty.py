@@ -18,6 +18,7 @@ import httpx
 import pytest
 import redis
 
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
@@ -26,7 +27,6 @@ from registry.demo import switchboard
 from registry.demo.access_file import build_url
 from registry.demo.dead_letters import INTEGRATION
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
-from registry.services.accounts import tokens
 from server.launching.ports import find_free_port
 from server.places import PROJECT
 from tests import letters, sample_data

@@ -11,9 +11,9 @@ from unittest.mock import Mock
 
 import pytest
 
+from registry.accounts import tokens
 from registry.models import Integration, Person, Release, Token
 from registry.releases import releases
-from registry.services.accounts import tokens
 from server.front.shared_state import build_bookmark
 from tests.api.conftest import TokenFactory
 from tests.api.conftest import foreign as foreign

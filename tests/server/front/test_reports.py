@@ -8,8 +8,8 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.models import Instance, InstanceReport, Integration, Person, Token, TrafficTotal
-from registry.services.accounts import tokens
 from tests.server.front.conftest import Front, build_request
 
 ADDRESS = "/api/v1/instances"

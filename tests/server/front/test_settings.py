@@ -10,10 +10,10 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.authoring import lifecycle
 from registry.models import Integration, Person, Release, Token
 from registry.releases import releases
-from registry.services.accounts import tokens
 from tests import database
 from tests.api.conftest import TokenFactory
 from tests.api.conftest import foreign as foreign

@@ -14,12 +14,12 @@ from django.urls import reverse
 from django.utils import timezone
 from integration_registry import Registry, Unprocessable, schema
 
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.dead_letters.brokers import BROKERS, sqs_receipts
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import results, sending
 from registry.models import DeadLetter, Environment, RedriveItem, RedriveJob
-from registry.services.accounts import tokens
 from tests import background, letters
 from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.brokers import on_call

@@ -7,10 +7,10 @@ from uuid import uuid4
 import pytest
 from integration_registry import Registry
 
+from registry.accounts import tokens
 from registry.authoring import integrations
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, Environment
-from registry.services.accounts import tokens
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.brokers import on_call, servers

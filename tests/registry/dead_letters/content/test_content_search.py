@@ -6,12 +6,12 @@ import json
 import pytest
 from django.urls import reverse
 
+from registry.accounts import tokens
 from registry.dead_letters import sources
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import content_search, payloads
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import Environment, LetterSearch
-from registry.services.accounts import tokens
 from registry.support.errors import Invalid
 from tests import letters
 from tests.api.conftest import make_token_client

@@ -11,13 +11,13 @@ from urllib.parse import urlencode
 from django.test import Client
 from django.utils import timezone
 
+from registry.accounts import tokens
 from registry.authoring import lifecycle, revisions
 from registry.delivery.rollouts import hash_instance_name
 from registry.models import Environment, Integration, Notice, Override, Release, Rollout, ScheduledRelease
 from registry.monitoring import alerts
 from registry.releases import instances, overrides, rollouts, schedules
 from registry.review import submitting
-from registry.services.accounts import tokens
 from tests import sample_data
 from tests.console import browsing
 from tests.registry.releases.sequences import documents

@@ -2,8 +2,8 @@
 
 import pytest
 
+from registry.accounts.people import Access
 from registry.models import Person
-from registry.services.accounts.people import Access
 from registry.services.set_up.inviting import Invitee, InviteeError, invite_all
 
 

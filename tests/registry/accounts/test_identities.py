@@ -3,7 +3,7 @@
 import pytest
 from django.utils import timezone
 
-from registry.services.accounts.identities import Identity
+from registry.accounts.identities import Identity
 
 
 def build_identity(claims):

@@ -9,8 +9,8 @@ from fido2.cose import ES256
 from fido2.utils import sha256, websafe_encode
 from fido2.webauthn import AttestationObject, AttestedCredentialData, AuthenticatorData, CollectedClientData
 
+from registry.accounts import passkeys, people
 from registry.models import Passkey
-from registry.services.accounts import passkeys, people
 from registry.support.errors import NotAllowed
 
 pytestmark = pytest.mark.usefixtures("empty_cache")

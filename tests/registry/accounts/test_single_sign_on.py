@@ -6,8 +6,8 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.services.accounts import single_sign_on
-from registry.services.accounts.identities import Identity
+from registry.accounts import single_sign_on
+from registry.accounts.identities import Identity
 from registry.support.errors import NotAllowed
 
 

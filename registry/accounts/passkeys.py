@@ -17,9 +17,9 @@ lazy from fido2.webauthn import (
     UserVerificationRequirement,
 )
 
+from registry.accounts import attempts, passwords, second_factors
 from registry.models import Passkey, Person
 from registry.services import locks
-from registry.services.accounts import attempts, passwords, second_factors
 from registry.services.validation import clean_line
 from registry.support.errors import NotAllowed
 

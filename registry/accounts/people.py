@@ -12,10 +12,10 @@ from django.db import IntegrityError, transaction
 from django.db.models import Q
 
 from registry.access import permissions, scoping
+from registry.accounts import links, mails, second_factors, sessions
 from registry.design.record.findings import Problem
 from registry.models import Membership, Person, Team
 from registry.services import locks, obstacles
-from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events, person_changes
 from registry.services.notifications import notices, review_notices
 from registry.services.validation import Validator, clean_line

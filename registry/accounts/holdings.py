@@ -8,8 +8,8 @@ from django.db.models import F, Q, QuerySet
 from django.utils import timezone
 
 from registry import models
+from registry.accounts import delegations, grants
 from registry.models import Person, Token
-from registry.services.accounts import delegations, grants
 from registry.support import streaming
 from registry.support.page_paths import build_path
 

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from django.db import transaction
 from prometheus_client import Counter
 
+from registry.accounts.counters import RateCounter
 from registry.models import Person
-from registry.services.accounts.counters import RateCounter
 from registry.services.audit import events
 from registry.support.errors import NotAllowed
 

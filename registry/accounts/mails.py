@@ -1,8 +1,8 @@
 """E-mails about a user's account. They are sent even if the user has turned notifications off."""
 
+from registry.accounts import links
 from registry.models import Person
 from registry.services import outbox
-from registry.services.accounts import links
 
 UNEXPECTED = "If you didn't expect this, tell an administrator now."
 

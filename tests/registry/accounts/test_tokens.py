@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.accounts import access, machines, people, tokens
 from registry.models import Event, Person, Token
-from registry.services.accounts import access, machines, people, tokens
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.queries import QueryLimit

@@ -5,8 +5,8 @@ from itertools import chain, count
 
 from django.db import transaction
 
+from registry.accounts import delegations, grants, holdings, people, recovery
 from registry.models import Person
-from registry.services.accounts import delegations, grants, holdings, people, recovery
 from registry.support.errors import Conflict
 
 MAX_STEM_LENGTH = 140

@@ -4,7 +4,7 @@ from django.conf import settings
 from django.core.cache import cache
 from redis import Redis
 
-from registry.services.accounts.counters import RateCounter
+from registry.accounts.counters import RateCounter
 
 
 def test_counter_that_lost_its_end_gets_a_new_one():

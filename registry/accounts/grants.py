@@ -10,10 +10,10 @@ from django.db import transaction
 from django.db.models import QuerySet
 
 from registry.access import permissions
+from registry.accounts import mails, people
 from registry.design.record.findings import Problem
 from registry.models import Person
 from registry.services import locks, obstacles
-from registry.services.accounts import mails, people
 from registry.services.audit import events, person_changes
 from registry.services.validation import clean_line
 from registry.services.withholding import guards

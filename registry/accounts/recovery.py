@@ -5,8 +5,8 @@ from collections.abc import Collection
 from django.conf import settings
 from django.db import transaction
 
+from registry.accounts import mails, people, tokens
 from registry.models import Person, Token
-from registry.services.accounts import mails, people, tokens
 from registry.services.audit import events
 from registry.support.errors import Conflict
 

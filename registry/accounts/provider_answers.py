@@ -11,8 +11,8 @@ from django.conf import settings
 from django.contrib.auth.models import Group
 
 from registry.access import scoping
+from registry.accounts.identities import Identity
 from registry.models import ProviderAnswer, Team
-from registry.services.accounts.identities import Identity
 from registry.support.errors import DomainError
 
 log = logging.getLogger(__name__)

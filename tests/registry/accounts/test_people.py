@@ -4,9 +4,9 @@ import pytest
 from allauth.socialaccount.models import SocialAccount
 from django.db import connection
 
+from registry.accounts import access, machines, people, preferences, recovery, second_factors
+from registry.accounts.people import Access
 from registry.models import Person
-from registry.services.accounts import access, machines, people, preferences, recovery, second_factors
-from registry.services.accounts.people import Access
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 
