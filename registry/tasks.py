@@ -32,10 +32,11 @@ from registry.monitoring.observations import comparing, past, reading
 from registry.monitoring.promises import storing
 from registry.releases import instances, overrides, rollouts, schedules
 from registry.review import reminders
-from registry.services import obstacles, outbox
+from registry.services import outbox
 from registry.services.background import back_off, heartbeats, queues, turns
 from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
+from registry.signing import obstacles
 
 log = logging.getLogger(__name__)
 

@@ -18,10 +18,9 @@ from console.current_user import get_user
 from console.forms import edit_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
-from registry.access import permissions
+from registry.access import permissions, signers
 from registry.accounts import holdings, people
 from registry.models import Event, Membership, Person, Review, filter_acting
-from registry.services import signers
 from registry.services.audit import person_history
 from registry.services.operations import delivery_problems
 from registry.support.shortening import shorten

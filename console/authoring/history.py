@@ -17,12 +17,12 @@ from console.integration import subject
 from console.integration.environment_menu import Choice, build_menu
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.access.signers import list_awaited_signers
 from registry.authoring import revisions
 from registry.design.quantities.plurals import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import DraftAside, Environment, Integration, Revision, Version
-from registry.services.signers import list_awaited_signers
 from registry.support.errors import DomainError, Invalid, Stale
 
 STALE = "The draft was saved again since you opened this page, so nothing was restored. Check the updated preview."

@@ -10,11 +10,10 @@ from django.views.decorators.http import require_POST, require_safe
 from console.current_user import get_user
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
-from registry.access import permissions
+from registry.access import permissions, signers
 from registry.design.diff.consequence import format_names
 from registry.models import Review, paginate
 from registry.review import reminders
-from registry.services import signers
 from registry.support.errors import Conflict
 
 PAGE_SIZE = 25

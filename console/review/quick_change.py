@@ -22,6 +22,7 @@ from console.lists.listings import clean_param
 from console.releases.policy_form import TEMPLATE, UNCHANGED, PolicyForm
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.access.signers import list_signers
 from registry.accounts.identities import Identity
 from registry.authoring import across, revisions
 from registry.delivery import repeated_writes
@@ -37,8 +38,7 @@ from registry.releases import releases
 from registry.releases.forecasts import forecast_approval
 from registry.review import quick_changes, real_calls
 from registry.review.traffic import load_traffic
-from registry.services import coverage
-from registry.services.signers import list_signers
+from registry.signing import coverage
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TARGET_PARAMS = ("environment", "contract", "operation", "override")

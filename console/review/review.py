@@ -23,6 +23,7 @@ from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round
 from registry.access import permissions, withholding
 from registry.access.permissions import RoleOffer
+from registry.access.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
 from registry.authoring import across, consumers, verdicts
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.quantities.plurals import join_words
@@ -41,8 +42,7 @@ from registry.models import (
 from registry.releases.forecasts import Forecast, forecast_approval
 from registry.review import real_calls, reviews, viewed
 from registry.review.traffic import load_kept_traffic, load_traffic
-from registry.services import coverage
-from registry.services.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
+from registry.signing import coverage
 from registry.support.errors import DomainError, Invalid
 
 

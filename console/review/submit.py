@@ -19,6 +19,7 @@ from console.forms.action_forms import EtagForm, FlagField, TextField
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.access.signers import list_signers
 from registry.authoring import across, consumers, readiness, revisions, verdicts
 from registry.delivery import repeated_writes
 from registry.design.diff.kept_values import list_kept_values
@@ -42,8 +43,7 @@ from registry.releases.forecasts import forecast_approval
 from registry.review import real_calls, reviews, submitting
 from registry.review.obstacles import list_obstacles
 from registry.review.traffic import load_traffic
-from registry.services import coverage, requirements
-from registry.services.signers import list_signers
+from registry.signing import coverage, requirements
 from registry.support.errors import DomainError, Invalid, Stale
 
 

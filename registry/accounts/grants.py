@@ -13,10 +13,11 @@ from registry.access import permissions
 from registry.accounts import mails, people
 from registry.design.record.findings import Problem
 from registry.models import Person
-from registry.services import locks, obstacles
+from registry.services import locks
 from registry.services.audit import events, person_changes
 from registry.services.validation import clean_line
 from registry.services.withholding import guards
+from registry.signing import obstacles
 from registry.support.errors import Invalid
 
 ADMIN_PERMISSIONS = ("view_event", "view_outboxmessage", "view_release", "view_chainhead")

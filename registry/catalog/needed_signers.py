@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
+from registry.access.signers import filter_by_team_role, list_signers
 from registry.catalog.deletion_plans import DeletionPlan
 from registry.models import TEAM_ROLES, ApprovalRule, Membership, Organisation, Review, ReviewMode, Role, Team
-from registry.services import coverage
-from registry.services.requirements import build_mode_requirement
-from registry.services.signers import filter_by_team_role, list_signers
+from registry.signing import coverage
+from registry.signing.requirements import build_mode_requirement
 
 
 def list_roles(team: Team) -> list[Role]:

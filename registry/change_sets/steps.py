@@ -4,7 +4,7 @@ from contextlib import suppress
 from dataclasses import asdict
 from typing import Any
 
-from registry.access import permissions
+from registry.access import permissions, signers
 from registry.authoring import corrections, readiness, revisions, verdicts
 from registry.change_sets import recipes
 from registry.change_sets.effects import describe_forecast
@@ -17,7 +17,8 @@ from registry.models import ChangeSetEntry, Environment, Integration, Person, Re
 from registry.releases import releases
 from registry.releases.forecasts import forecast_approval
 from registry.review import grouping, reviews, submitting
-from registry.services import locks, requirements, signers
+from registry.services import locks
+from registry.signing import requirements
 from registry.support.errors import Conflict
 
 

@@ -17,8 +17,8 @@ from registry.importers.record_files import RecordFile, read_house_rules, read_r
 from registry.importing import file_bases, planned_descriptions
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
-from registry.services import requirements
 from registry.services.validation import Validator
+from registry.signing import requirements
 from registry.support.errors import Invalid
 
 INVALID = "invalid-file"

@@ -8,6 +8,7 @@ from itertools import batched
 from django.db import transaction
 from django.utils import timezone
 
+from registry.access import signers
 from registry.authoring import descriptions, verdicts
 from registry.delivery import repeated_writes
 from registry.design.change_sets.stored import Preview
@@ -19,7 +20,6 @@ from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, Revision
 from registry.review import real_calls
 from registry.review.traffic import Traffic, load_traffic
-from registry.services import signers
 from registry.services.audit import events
 from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.validation import clean_line, mask_and_advise

@@ -11,7 +11,8 @@ from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Person, Review, Revision, Role
 from registry.review import reviews, submitting
-from registry.services import locks, requirements
+from registry.services import locks
+from registry.signing import requirements
 from registry.support.errors import Conflict
 
 

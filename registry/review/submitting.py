@@ -16,10 +16,11 @@ from registry.design.diff import compare
 from registry.design.record.findings import Finding, Severity
 from registry.models import Person, Review, Revision
 from registry.review import grouping, obstacles, pending
-from registry.services import locks, requirements
+from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import lead_notices, review_notices
 from registry.services.validation import Validator
+from registry.signing import requirements
 
 REVIEW_TIME = timedelta(days=7)
 

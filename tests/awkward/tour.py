@@ -11,7 +11,8 @@ from registry.monitoring.observations import comparing
 from registry.monitoring.rendering import RENDERINGS
 from registry.releases.dialects import DIALECTS
 from registry.review import reminders
-from registry.services import obstacles, outbox
+from registry.services import outbox
+from registry.signing import obstacles
 from tests.access import company
 from tests.awkward.visitor import UNCHANGING_PATHS
 

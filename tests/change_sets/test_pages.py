@@ -20,8 +20,8 @@ from registry.models import (
 )
 from registry.releases import overrides
 from registry.review import reviews
-from registry.services import obstacles
 from registry.services.background import acting
+from registry.signing import obstacles
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells

@@ -6,6 +6,7 @@ import pytest
 from django.db import IntegrityError
 
 from registry.access import permissions
+from registry.access.signers import list_signers
 from registry.authoring import labels
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import Trait, list_fields_with
@@ -14,9 +15,8 @@ from registry.monitoring import scenario_results
 from registry.monitoring.gates import release_checks
 from registry.releases import releases
 from registry.review import approvals, reviews
-from registry.services import requirements
 from registry.services.set_up import organisation
-from registry.services.signers import list_signers
+from registry.signing import requirements
 from registry.support.errors import Invalid
 from tests.console.browsing import sign_in, text
 from tests.involved_systems.console_steps import open_submit_page, read_notice, submit_in_console

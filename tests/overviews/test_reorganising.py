@@ -29,8 +29,8 @@ from registry.models import (
 )
 from registry.releases import releases
 from registry.review import reviews
-from registry.services import obstacles
 from registry.services.reorganising import rights as named_rights
+from registry.signing import obstacles
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data, states
 from tests.api.conftest import make_token_client

@@ -2,11 +2,11 @@
 
 from collections.abc import Collection
 
-from registry.access import scoping
+from registry.access import scoping, signing_teams
 from registry.design.diff import Verdict, compare
 from registry.design.record.field_names import rename_labels
 from registry.models import IndexedSystem, Person, Review, System
-from registry.services import briefings, signing_teams
+from registry.services import briefings
 from registry.services.notifications import sign_requests
 from registry.services.notifications.notices import notify
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 
 from django.utils.text import Truncator
 
+from registry.access.signers import Candidates, choose_signers, get_signed_ids, list_deputies, load_candidates
 from registry.design.change_sets.summaries import Line, Summary, summarize
 from registry.design.diff import Verdict
 from registry.design.diff.consequence import format_names
@@ -13,7 +14,6 @@ from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
 from registry.services import briefings
-from registry.services.signers import Candidates, choose_signers, get_signed_ids, list_deputies, load_candidates
 
 MAX_LINES = 15
 MAX_RISKS = 5

@@ -10,11 +10,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import tasks
+from registry.access import signers
 from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.models import Event, Notice, Review
 from registry.releases import overrides
-from registry.services import signers
 from registry.services.audit import past_access
 from registry.services.notifications import review_notices, sign_requests
 from tests import letters, sample_data, states

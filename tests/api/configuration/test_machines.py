@@ -6,11 +6,11 @@ import pytest
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.access.signers import list_signers
 from registry.accounts import machines, people, tokens
 from registry.models import FIVE_ROLES, Membership, Notice, Review, Role, Token
 from registry.review import reviews
 from registry.services.notifications import token_expiry
-from registry.services.signers import list_signers
 from registry.support.errors import NotAllowed
 from tests.api.conftest import make_token_client
 from tests.console import browsing

@@ -10,7 +10,7 @@ from model_bakery import baker
 from registry.accounts import people, tokens
 from registry.models import AuthenticatorApp, Environment, Event, Person, RecoveryCode, ScheduledRelease, SignOff, Token
 from registry.review import reviews
-from registry.services import obstacles
+from registry.signing import obstacles
 from registry.support import signing
 from tests import sample_data
 from tests.console.accounts.steps import generate_app_code

@@ -7,12 +7,12 @@ import zipfile
 import pytest
 
 from registry.access import permissions
+from registry.access.signers import list_signers
 from registry.models import FIVE_ROLES, Notice, Person, Review, Role, SignOff, System, Team
 from registry.models.review.reviews import MEANINGS
 from registry.review import evidence, reviews, verification
 from registry.review.evidence_files.check import BundleCheck
-from registry.services import coverage
-from registry.services.signers import list_signers
+from registry.signing import coverage
 from registry.support.errors import Conflict
 from tests import sample_data
 from tests.console.browsing import sign_in, text

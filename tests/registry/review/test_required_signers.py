@@ -10,7 +10,7 @@ from registry.catalog import entries
 from registry.dead_letters import second_person
 from registry.models import Integration, Membership, Notice, Review, Role, System, Team
 from registry.review import approvals
-from registry.services import requirements
+from registry.signing import requirements
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data
 from tests.drafts import save_section

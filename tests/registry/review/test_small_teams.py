@@ -5,6 +5,7 @@ import json
 import pytest
 from django.db import IntegrityError, transaction
 
+from registry.access.signers import list_signers
 from registry.accounts import machines
 from registry.accounts.people import Access
 from registry.authoring import labels, revisions
@@ -12,9 +13,8 @@ from registry.catalog import entries
 from registry.design.record.findings import Severity
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
 from registry.review import approvals, reviews, verification
-from registry.services import coverage
 from registry.services.set_up import organisation
-from registry.services.signers import list_signers
+from registry.signing import coverage
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.console.browsing import sign_in, text

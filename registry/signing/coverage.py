@@ -4,8 +4,8 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from registry.access.signers import Signers, get_signed_ids
 from registry.models import FIVE_ROLES, SIDES, TEAM_ROLES, Person, Review, Role
-from registry.services.signers import Signers, get_signed_ids
 
 PRIORITY = (Role.AUTHOR, Role.APPROVER, Role.CONSUMER_LEAD, Role.PROVIDER_LEAD, *TEAM_ROLES)
 """The order in which roles are filled. Every rule needs the first two."""

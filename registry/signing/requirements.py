@@ -8,7 +8,7 @@ from typing import Any
 
 from django.db.models import QuerySet
 
-from registry.access import permissions
+from registry.access import permissions, signing_teams
 from registry.design.diff import compare
 from registry.design.diff.affected_systems import find_affected_systems
 from registry.design.diff.wording import has_changed, name_binding_change, rewords_general_notes, rewords_terms
@@ -33,7 +33,7 @@ from registry.models import (
     Tag,
 )
 from registry.releases.forecasts import forecast_approval
-from registry.services import signing_teams, system_index
+from registry.services import system_index
 
 SHORT_MINIMUMS = {Role.AUTHOR.value: 1, Role.APPROVER.value: 1}
 TAG_EVENTS = ("integration.tagged", "integration.untagged")

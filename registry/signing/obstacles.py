@@ -7,10 +7,11 @@ from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
 from registry.access import permissions, scoping
+from registry.access.signers import list_signers
 from registry.models import Event, Review, ReviewCheck, Role, SignOff
-from registry.services import coverage, locks, requirements
+from registry.services import locks
 from registry.services.notifications import review_notices
-from registry.services.signers import list_signers
+from registry.signing import coverage, requirements
 
 MAX_UNCHECKED = timedelta(hours=1)
 MAX_PER_RUN = 200

@@ -1,0 +1,1 @@
+"""Which signatures a review needs, and whether they can still be given."""
