@@ -30,11 +30,10 @@ from registry.monitoring.alerting import alertmanager_reading, rule_reading
 from registry.monitoring.disruptions import announcing
 from registry.monitoring.observations import comparing, past, reading
 from registry.monitoring.promises import storing
+from registry.notifications import deliveries, outbox, redrive_notices, token_expiry
 from registry.releases import instances, overrides, rollouts, schedules
 from registry.review import reminders
-from registry.services import outbox
 from registry.services.background import back_off, heartbeats, queues, turns
-from registry.services.notifications import deliveries, redrive_notices, token_expiry
 from registry.services.operations import clean_up
 from registry.signing import obstacles
 

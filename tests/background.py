@@ -10,8 +10,8 @@ from registry.document.sheet_editor import load_editor
 from registry.importing import runs
 from registry.models import ImportRun
 from registry.monitoring import pact_broker
+from registry.notifications import deliveries
 from registry.services.background import heartbeats
-from registry.services.notifications import deliveries
 from tests import states
 
 HEARTBEATS = [heartbeats.TASKS, heartbeats.BEAT, *map(heartbeats.name_queue, settings.CELERY_TASK_QUEUES)]

@@ -19,9 +19,9 @@ from registry.access import permissions
 from registry.accounts import delegations, grants, holdings, people, tokens
 from registry.dead_letters.redrives import jobs
 from registry.models import Membership, Person
+from registry.notifications import webhooks
 from registry.releases import schedules
 from registry.review import reviews
-from registry.services.notifications import webhooks
 from registry.services.reorganising import requests
 
 REASON = "An administrator ended it on its person's page."

@@ -31,8 +31,8 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
+from registry.notifications import redrive_notices
 from registry.services.audit import letter_reasons
-from registry.services.notifications import redrive_notices
 from registry.support.errors import DomainError, Invalid
 from registry.support.shortening import shorten
 

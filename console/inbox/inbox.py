@@ -22,8 +22,8 @@ from registry.inbox.pending_rows import MAX_ROWS, load_changed_visits, load_wait
 from registry.inbox.tasks import list_tasks, load_task_rows, merge_rows
 from registry.models import Notice
 from registry.models import inbox as queries
-from registry.services.notifications import review_links
-from registry.services.notifications.notices import mark_seen
+from registry.notifications import review_links
+from registry.notifications.notices import mark_seen
 from registry.services.set_up import organisation
 from registry.support.page_paths import build_path, find_integration_slug
 from registry.support.shortening import shorten

@@ -20,8 +20,8 @@ from console.requests import PageRequest
 from registry.accounts import preferences
 from registry.inbox.action_rows import NEWS, ActionRow
 from registry.models import Notice, paginate
+from registry.notifications import notices as notice_service
 from registry.services import locks
-from registry.services.notifications import notices as notice_service
 from registry.services.operations import upgrade_notices
 
 

@@ -14,8 +14,8 @@ from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Delivery, Webhook, paginate
+from registry.notifications import webhooks as keeping
 from registry.services.audit.webhook_queue import KINDS
-from registry.services.notifications import webhooks as keeping
 from registry.services.operations import delivery_problems
 from registry.support.errors import Invalid
 

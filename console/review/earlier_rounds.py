@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from registry.models import Person, Review, Visit
-from registry.services.notifications.round_changes import list_changed_descriptions
+from registry.notifications.round_changes import list_changed_descriptions
 
 OWN_ROUND = "seen"
 """In place of a round's number: the round that the user knows."""

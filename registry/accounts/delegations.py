@@ -8,9 +8,9 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Delegation, Person
+from registry.notifications import administration_notices
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import administration_notices
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

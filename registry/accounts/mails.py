@@ -2,7 +2,7 @@
 
 from registry.accounts import links
 from registry.models import Person
-from registry.services import outbox
+from registry.notifications import outbox
 
 UNEXPECTED = "If you didn't expect this, tell an administrator now."
 

@@ -25,8 +25,8 @@ from registry.models import (
     Thread,
     Visit,
 )
+from registry.notifications import draft_notices
 from registry.services.audit import events
-from registry.services.notifications import draft_notices
 from registry.support.errors import Conflict
 
 Loss = tuple[Environment, SettingChange]

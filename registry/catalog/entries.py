@@ -33,9 +33,9 @@ from registry.models import (
     sql,
 )
 from registry.models.monitoring import measurements
+from registry.notifications import review_notices
 from registry.services import locks, search_entries, system_index
 from registry.services.audit import events, person_changes
-from registry.services.notifications import review_notices
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.signing import obstacles

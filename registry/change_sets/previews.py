@@ -17,9 +17,9 @@ from registry.design.change_sets.edits import ASKED, Edit
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Role, filter_by_permission
+from registry.notifications import change_set_notices
 from registry.review import reviews
 from registry.services.audit import events
-from registry.services.notifications import change_set_notices
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

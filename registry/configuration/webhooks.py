@@ -7,8 +7,8 @@ from django.db.models import QuerySet
 from registry.access import permissions
 from registry.configuration.base import Entry, Fields, IdFacts, Names, Reference, Resource, Saved, list_of, one_of
 from registry.models import Person, Team, Webhook
+from registry.notifications import webhooks
 from registry.services.audit.webhook_queue import KINDS
-from registry.services.notifications import webhooks
 
 
 class WebhookEntry(Entry):

@@ -19,10 +19,10 @@ from registry.design.record.findings import Problem
 from registry.importing import description_updates, remote_files
 from registry.importing.description_updates import Selection
 from registry.models import FollowedSource, Integration, Person
+from registry.notifications import integration_notices
 from registry.outgoing import outgoing_http
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import integration_notices
 from registry.services.validation import Validator, truncate
 from registry.services.withholding import guards
 from registry.support import sealing

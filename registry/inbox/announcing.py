@@ -17,8 +17,8 @@ from registry.inbox import task_mails
 from registry.inbox.action_rows import Task, TaskKind
 from registry.inbox.tasks import load_tasks
 from registry.models import Disruption, InboxWatch, Notice, Person
-from registry.services import mail_batches
-from registry.services.notifications.notices import PAGE
+from registry.notifications import mail_batches
+from registry.notifications.notices import PAGE
 from registry.support.page_paths import build_path
 
 log = logging.getLogger(__name__)

@@ -3,10 +3,9 @@
 from registry.design.quantities.plurals import format_count
 from registry.inbox.action_rows import Task, TaskKind
 from registry.models import ChangeSet, Comment, Integration, Person, RedriveJob, Review
+from registry.notifications import briefings, redrive_notices, review_notices
+from registry.notifications.notices import notify
 from registry.review import grouping
-from registry.services import briefings
-from registry.services.notifications import redrive_notices, review_notices
-from registry.services.notifications.notices import notify
 from registry.support.page_paths import build_path, find_integration_slug
 
 MAX_NOTICES = 20

@@ -65,9 +65,9 @@ from .monitoring.traffic import (
     UnservedTotal,
 )
 from .monitoring.version_calls import CallResult, VersionMinute
-from .notices import Delivery, DeliveryAttempt, InboxWatch, Notice, Nudge, Webhook
+from .notifications.notices import Delivery, DeliveryAttempt, InboxWatch, Notice, Nudge, Webhook
+from .notifications.outbox import OutboxMessage
 from .organisation import Organisation, ReviewMode
-from .outbox import OutboxMessage
 from .pages import Page, count_capped, paginate, paginate_search, paginate_values
 from .releases.instances import Instance, InstanceReport, SharedLimit
 from .releases.overrides import Override

@@ -13,7 +13,7 @@ from .authoring.revisions import Contribution, Revision
 from .authoring.stages import Stage
 from .change_sets import ChangeSet
 from .dead_letters.sources import DeadLetterSource
-from .notices import Notice
+from .notifications.notices import Notice
 from .organisation import Organisation, ReviewMode
 from .releases.promotions import PendingPromotion
 from .releases.releases import Release

@@ -7,7 +7,7 @@ from registry.design.change_sets.apis import find_operation_step, format_route, 
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Deprecation
 from registry.models import AnnouncedDeprecation, IndexedParty, Integration, Person, Revision
-from registry.services.notifications import change_set_notices
+from registry.notifications import change_set_notices
 
 MAX_VERSIONS = 10_000
 EVERY_TEAM = ""

@@ -18,10 +18,10 @@ from registry.design.diff.kept_values import list_kept_values
 from registry.design.record import DesignRecord
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Review, Revision
+from registry.notifications import change_set_notices, sign_requests
 from registry.review import real_calls
 from registry.review.traffic import Traffic, load_traffic
 from registry.services.audit import events
-from registry.services.notifications import change_set_notices, sign_requests
 from registry.services.validation import clean_line, mask_and_advise
 
 BATCH_SIZE = 50

@@ -20,9 +20,9 @@ from registry.models import (
     filter_acting,
     filter_by_permission,
 )
+from registry.notifications import review_notices, sign_requests
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import review_notices, sign_requests
 from registry.support.errors import Conflict, NotAllowed
 
 DueNudge = tuple[Review, Nudge.Kind, int]

@@ -29,13 +29,13 @@ from registry.models import (
     Visit,
     to_version,
 )
+from registry.notifications import draft_notices, lead_notices, review_notices
 from registry.releases import checked_versions, effective_results, promotions
 from registry.releases.forecasts import Forecast, forecast_approval
 from registry.releases.plans.plan import StalePlan
 from registry.review import deprecations, grouping, pending, submitting, threads, traffic
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import draft_notices, lead_notices, review_notices
 from registry.services.validation import clean_text
 from registry.services.withholding import guards
 from registry.signing import obstacles, requirements

@@ -15,10 +15,10 @@ from registry.authoring.revisions import check_record_unredacted, format_subject
 from registry.design.diff import compare
 from registry.design.record.findings import Finding, Severity
 from registry.models import Person, Review, Revision
+from registry.notifications import lead_notices, review_notices
 from registry.review import grouping, obstacles, pending
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import lead_notices, review_notices
 from registry.services.validation import Validator
 from registry.signing import requirements
 

@@ -14,9 +14,9 @@ from registry.design.record import documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import safe_to_repeat
 from registry.models import Comment, Integration, PendingComment, Person, Review, Revision, Thread
+from registry.notifications import comment_notices
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.notifications import comment_notices
 from registry.services.validation import clean_text, mask_and_advise
 from registry.support.errors import Conflict, Invalid
 

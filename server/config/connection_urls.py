@@ -120,7 +120,7 @@ def parse_mail_url(url: str) -> dict[str, Any]:
         "use_ssl": parts.scheme == "smtps",
         "timeout": 10,
     }
-    return {"BACKEND": "registry.services.notifications.smtp.EmailBackend", "OPTIONS": options}
+    return {"BACKEND": "registry.notifications.smtp.EmailBackend", "OPTIONS": options}
 
 
 def _split(url: str, variable: str) -> SplitResult:

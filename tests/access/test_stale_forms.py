@@ -6,8 +6,8 @@ from django.contrib.auth.models import Permission
 from django.forms import model_to_dict
 
 from registry.models import ApprovalRule, Membership, Person, System, Team, Webhook
+from registry.notifications import webhooks
 from registry.review import approvals
-from registry.services.notifications import webhooks
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 

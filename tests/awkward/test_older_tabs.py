@@ -33,8 +33,8 @@ from registry.models import (
     Token,
 )
 from registry.monitoring import synthetic_checks
+from registry.notifications import webhooks
 from registry.review import approvals
-from registry.services.notifications import webhooks
 from server.places import PROJECT
 from tests.access import company
 from tests.awkward import tour

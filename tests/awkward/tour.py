@@ -9,9 +9,9 @@ from registry.exporting import EXPORTERS
 from registry.models import System
 from registry.monitoring.observations import comparing
 from registry.monitoring.rendering import RENDERINGS
+from registry.notifications import outbox
 from registry.releases.dialects import DIALECTS
 from registry.review import reminders
-from registry.services import outbox
 from registry.signing import obstacles
 from tests.access import company
 from tests.awkward.visitor import UNCHANGING_PATHS

@@ -9,8 +9,8 @@ from django.db.models import F
 from registry.authoring import integrations, revisions
 from registry.change_sets import runs, starting
 from registry.models import ChangeSet, ChangeSetRun, Integration, OutboxMessage
+from registry.notifications import outbox
 from registry.review import submitting
-from registry.services import outbox
 from tests import sample_data
 from tests.console.browsing import form, markup, sign_in
 

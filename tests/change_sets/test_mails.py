@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from registry.models import OutboxMessage, Role
-from registry.services.notifications import integration_notices, review_notices
+from registry.notifications import integration_notices, review_notices
 from registry.services.operations import delivery_problems
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import move_url, require_header

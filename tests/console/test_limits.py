@@ -86,7 +86,7 @@ def test_code_that_cuts_a_list_looks_at_the_rest():
         "registry/document",
         "registry/inbox",
         "registry/exporting",
-        "registry/services/notifications",
+        "registry/notifications",
     )
     silent = {f"{path} {limit}" for path, tree in modules for limit in find_silent_cuts(tree)}
 

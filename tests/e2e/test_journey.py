@@ -24,8 +24,8 @@ from registry.models import (
     SyntheticCheckOutage,
 )
 from registry.monitoring import synthetic_checks
+from registry.notifications import webhooks
 from registry.review import approvals, reviews, threads
-from registry.services.notifications import webhooks
 from tests.e2e.journey_steps import SIGNERS, fetch, issue_token
 from tests.e2e.writing import Author
 

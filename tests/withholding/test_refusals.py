@@ -15,9 +15,9 @@ from registry.monitoring import synthetic_checks
 from registry.monitoring.alerting import connections
 from registry.monitoring.observations import name_rules, servers
 from registry.monitoring.server_access import Access
+from registry.notifications import webhooks
 from registry.review import approvals
 from registry.services.audit.webhook_queue import KINDS
-from registry.services.notifications import webhooks
 from registry.services.set_up import organisation
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed

@@ -22,9 +22,9 @@ from registry.design.change_sets.summaries import Summary
 from registry.design.record import documents
 from registry.design.withheld_text import WithheldText
 from registry.models import ChangeSet, Environment, Event, Integration, OutboxMessage, Review, System, Withholding
+from registry.notifications import outbox
 from registry.review import submitting, threads
 from registry.review.evidence_files import check
-from registry.services import outbox
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data, states

@@ -18,7 +18,7 @@ from registry.dead_letters.redrives.route import Route, is_few, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.redrives.waves import stop
 from registry.models import DeadLetter, RedriveItem, RedriveJob
-from registry.services.notifications import redrive_notices
+from registry.notifications import redrive_notices
 from registry.support.errors import Invalid
 
 CHUNK = 1_000

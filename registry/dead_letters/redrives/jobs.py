@@ -20,10 +20,10 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
+from registry.notifications import redrive_notices
 from registry.services import locks
 from registry.services.audit import events, letter_reasons
 from registry.services.background import queues
-from registry.services.notifications import redrive_notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.shortening import shorten

@@ -9,7 +9,7 @@ from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.results import describe_return_time
 from registry.models import DeadLetter, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_SENT
-from registry.services.notifications import redrive_notices
+from registry.notifications import redrive_notices
 
 
 def send_due() -> None:

@@ -23,8 +23,8 @@ from registry.monitoring.disruptions import (
 from registry.monitoring.disruptions.messages import Message
 from registry.monitoring.disruptions.symptoms import Kind, State
 from registry.monitoring.disruptions.tracking import TrackedDisruption
+from registry.notifications.notices import notify
 from registry.services.audit import events
-from registry.services.notifications.notices import notify
 from registry.telemetry.current import WINDOW_S
 
 logger = logging.getLogger(__name__)

@@ -11,14 +11,13 @@ from registry.design.record.documents import to_canonical_bytes
 from registry.file_deliveries import settling
 from registry.models import Override, PendingPromotion, Person, Release, ReleaseCounter, Rollout, ScheduledRelease
 from registry.models.releases.releases import MAX_BODY_SIZE
+from registry.notifications import integration_notices, outbox
 from registry.releases import checked_versions, compared_contracts
 from registry.releases.plans import endings
 from registry.releases.plans.obstacles import RELEASE_TO_ALL
 from registry.releases.plans.plan import Ending, Plan, StalePlan, require_as_seen
 from registry.releases.plans.state import Action
-from registry.services import outbox
 from registry.services.audit import events
-from registry.services.notifications import integration_notices
 from registry.support import signing
 from registry.support.errors import Conflict
 

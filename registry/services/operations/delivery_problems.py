@@ -9,7 +9,7 @@ from django.template.defaultfilters import pluralize
 from django.utils import timezone
 
 from registry.models import Delivery, DeliveryAttempt, OutboxMessage, Person, Webhook
-from registry.services import outbox
+from registry.notifications import outbox
 from registry.support.ages import format_age
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten

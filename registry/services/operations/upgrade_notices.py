@@ -9,7 +9,7 @@ from registry.design.alerts.routes import CHANNELS, plan_alerts
 from registry.design.quantities.plurals import join_words
 from registry.models import DeadLetterSource, HouseRule, OutboxMessage, Person, filter_by_permission
 from registry.monitoring import designs
-from registry.services.notifications.notices import notify
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 KIND = "upgrade.switches_removed"

@@ -14,9 +14,9 @@ from registry.access import signers
 from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.models import Event, Notice, Review
+from registry.notifications import review_notices, sign_requests
 from registry.releases import overrides
 from registry.services.audit import past_access
-from registry.services.notifications import review_notices, sign_requests
 from tests import letters, sample_data, states
 from tests.access.sequences.model import Account
 from tests.access.sequences.steps import JSON, OIDC_GROUPS, Steps, load_person

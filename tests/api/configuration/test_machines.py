@@ -9,8 +9,8 @@ from registry.access import permissions
 from registry.access.signers import list_signers
 from registry.accounts import machines, people, tokens
 from registry.models import FIVE_ROLES, Membership, Notice, Review, Role, Token
+from registry.notifications import token_expiry
 from registry.review import reviews
-from registry.services.notifications import token_expiry
 from registry.support.errors import NotAllowed
 from tests.api.conftest import make_token_client
 from tests.console import browsing

@@ -11,7 +11,7 @@ from django.core import mail
 from django.test import Client
 
 from registry.models import Event
-from registry.services import outbox
+from registry.notifications import outbox
 from tests.console.browsing import form
 
 NEW_PASSWORD = "plum-harbour-41"

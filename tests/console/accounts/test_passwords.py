@@ -13,8 +13,8 @@ from django.test import Client
 
 from registry.accounts import links
 from registry.models import OutboxMessage, Person
+from registry.notifications import outbox
 from registry.review import reviews
-from registry.services import outbox
 from registry.services.audit import events
 from registry.support.errors import NotAllowed
 from tests.console.accounts.steps import (

@@ -10,7 +10,7 @@ from registry.access import permissions
 from registry.accounts import grants, machines, passwords
 from registry.accounts.people import Access
 from registry.models import Person
-from registry.services import outbox
+from registry.notifications import outbox
 from registry.support.errors import NotAllowed
 from tests import sample_data
 from tests.console.accounts.steps import NEW_PASSWORD, NEW_PASSWORD_FORM, is_signed_in

@@ -25,8 +25,8 @@ from registry.models import (
     Team,
     to_version,
 )
+from registry.notifications import review_links
 from registry.review import pending, reviews, submitting, threads
-from registry.services.notifications import review_links
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import form, sign_in, text

@@ -37,10 +37,10 @@ from registry.models import (
     RedriveJob,
     Webhook,
 )
+from registry.notifications import notices, redrive_notices
 from registry.review import log_reading
 from registry.services.audit import events, integrity, letter_reasons, webhook_queue
 from registry.services.audit.letter_reasons import DOTS
-from registry.services.notifications import notices, redrive_notices
 from tests import letters, sample_data
 from tests.access import company
 from tests.console.browsing import sign_in, text

@@ -4,8 +4,8 @@ import pytest
 
 from registry.authoring import revisions
 from registry.models import Notice, Person
+from registry.notifications import mentions
 from registry.review import pending, reviews, threads
-from registry.services.notifications import mentions
 from tests import sample_data
 from tests.console.browsing import markup, sign_in
 from tests.console.review.rounds import REVIEW, submit_again

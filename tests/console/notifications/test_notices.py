@@ -11,7 +11,7 @@ from model_bakery import baker
 
 from console.review.forms import ApprovalRuleForm
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
-from registry.services.notifications import webhooks
+from registry.notifications import webhooks
 from tests import background
 from tests.console import marks
 from tests.console.browsing import edit, markup

@@ -27,8 +27,8 @@ from registry.models import (
     TelemetryServer,
     Webhook,
 )
+from registry.notifications import outbox
 from registry.releases import pact_status
-from registry.services import outbox
 from registry.services.audit import events
 from registry.services.background import heartbeats, queues
 from registry.support import sealing

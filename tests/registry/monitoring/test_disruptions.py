@@ -32,9 +32,9 @@ from registry.monitoring import outages, synthetic_runs
 from registry.monitoring.disruptions import announcing
 from registry.monitoring.probes import Result
 from registry.monitoring.rendering.routing_tree import parse_routes
+from registry.notifications import outbox
 from registry.releases import instances, overrides
 from registry.releases.instances import Breaker, Counters, IntegrationReport
-from registry.services import outbox
 from tests import letters, sample_data, states
 from tests.console.browsing import sign_in
 from tests.monitoring.alerting import versions

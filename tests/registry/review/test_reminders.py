@@ -10,8 +10,8 @@ from django.utils import timezone
 from registry.accounts import delegations
 from registry.catalog import entries as catalogs
 from registry.models import Event, Membership, Notice, OutboxMessage, Person, Review
+from registry.notifications import notices, review_notices
 from registry.review import reminders, reviews
-from registry.services.notifications import notices, review_notices
 from tests import sample_data
 
 

@@ -11,9 +11,9 @@ from registry import tasks
 from registry.authoring import integrations
 from registry.catalog import entries
 from registry.models import Alert, Delivery, Notice, Organisation, Person, ReviewMode, Webhook
+from registry.notifications import outbox
 from registry.releases import overrides
 from registry.releases.instances import Breaker, Counters
-from registry.services import outbox
 from tests import sample_data, states
 from tests.console.browsing import sign_in, text
 from tests.console.marks import read, read_rows

@@ -7,7 +7,7 @@ from django.core.cache import cache
 from django.utils import timezone
 
 from registry.models import OutboxMessage
-from registry.services import outbox
+from registry.notifications import outbox
 from registry.services.background import heartbeats
 from tests import background
 from tests.console.browsing import sign_in, text

@@ -6,7 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.models import OutboxMessage
-from registry.services import outbox
+from registry.notifications import outbox
 from registry.services.background import back_off
 from registry.services.operations import delivery_problems
 from server.config.connection_urls import parse_mail_url

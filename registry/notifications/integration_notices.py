@@ -17,8 +17,8 @@ from registry.models import (
     SignOff,
     filter_by_permission,
 )
-from registry.services import briefings
-from registry.services.notifications.notices import notify
+from registry.notifications import briefings
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 

@@ -14,11 +14,11 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.models import Delivery, Person, Team, Webhook
+from registry.notifications import deliveries
 from registry.outgoing import outgoing_http
 from registry.services.audit import events, webhook_queue
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.background import back_off
-from registry.services.notifications import deliveries
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict

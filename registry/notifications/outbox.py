@@ -23,7 +23,7 @@ from django.utils import timezone
 from registry.access import withholding
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
-from registry.services import mail_batches, recipients
+from registry.notifications import mail_batches, recipients
 from registry.services.background import delivery_loop, queues
 from registry.services.background.delivery_loop import Attempt, Outcome
 from registry.support import sealing

@@ -16,9 +16,8 @@ from registry.models import (
     SignOff,
     Thread,
 )
-from registry.services import briefings
-from registry.services.notifications import sign_requests
-from registry.services.notifications.notices import may_open, notify, notify_each
+from registry.notifications import briefings, sign_requests
+from registry.notifications.notices import may_open, notify, notify_each
 from registry.support.page_paths import build_path
 
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from django.utils import timezone
 
 from registry.models import DraftAside, Integration, Notice, Person, Revision
-from registry.services.notifications.notices import notify
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 

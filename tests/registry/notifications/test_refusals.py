@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 from cryptography.fernet import Fernet
 
-from registry.services.notifications import deliveries, webhooks
+from registry.notifications import deliveries, webhooks
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 add_webhook = partial(webhooks.save, name="Chat", url="https://chat.example.com/hook", kinds=["review.signed"])

@@ -23,9 +23,8 @@ from registry.models import (
     filter_by_permission,
 )
 from registry.models.review.reviews import ReviewQuerySet
-from registry.services import briefings
-from registry.services.notifications import round_changes, sign_requests
-from registry.services.notifications.notices import notify, notify_each
+from registry.notifications import briefings, round_changes, sign_requests
+from registry.notifications.notices import notify, notify_each
 from registry.support.page_paths import build_path
 
 MAX_LISTED_CHANGES = 10

@@ -5,9 +5,9 @@ import pytest
 from registry.authoring import revisions
 from registry.inbox import announcing
 from registry.models import Event, Notice, OutboxMessage
+from registry.notifications import override_notices
 from registry.releases import overrides, releases
 from registry.review import reminders, reviews, submitting
-from registry.services.notifications import override_notices
 from tests import sample_data
 from tests.change_sets.steps import deliver_mails
 from tests.monitoring.alerting import versions

@@ -10,7 +10,7 @@ from registry.models import (
     Webhook,
     filter_by_permission,
 )
-from registry.services.notifications.notices import notify
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 

@@ -13,7 +13,7 @@ from registry.design.diff.consequence import format_names
 from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
-from registry.services import briefings
+from registry.notifications import briefings
 
 MAX_LINES = 15
 MAX_RISKS = 5

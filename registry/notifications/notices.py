@@ -14,8 +14,7 @@ from registry.models import (
     Person,
     Review,
 )
-from registry.services import mail_batches, outbox
-from registry.services.notifications import review_links
+from registry.notifications import mail_batches, outbox, review_links
 from registry.support.page_paths import build_path, find_integration_slug
 
 CHANGE_SET_KINDS = ("review.opened", "review.reminded", "review.escalated", "review.withdrawn", "revision.approved")

@@ -7,8 +7,8 @@ from django.db import transaction
 from registry.access import permissions, scoping
 from registry.design.quantities.plurals import format_count, join_words
 from registry.models import Person, RedriveJob, filter_by_permission
-from registry.services import briefings
-from registry.services.notifications.notices import notify
+from registry.notifications import briefings
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 NEEDS_APPROVAL = "redrive.needs_approval"

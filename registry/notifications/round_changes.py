@@ -5,7 +5,7 @@ from collections.abc import Collection
 from registry.design.change_sets.summaries import summarize
 from registry.design.diff import Verdict
 from registry.models import Description, Person, Review, Visit
-from registry.services.notifications import review_links, sign_requests
+from registry.notifications import review_links, sign_requests
 
 
 def describe_for_people(review: Review, people: Collection[Person]) -> dict[Person, str]:

@@ -6,7 +6,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.models import Person, Token, filter_by_permission
-from registry.services.notifications import administration_notices
+from registry.notifications import administration_notices
 
 NOTICE_PERIOD = timedelta(days=14)
 IN_USE_PERIOD = timedelta(days=30)

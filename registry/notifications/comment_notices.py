@@ -13,8 +13,8 @@ from registry.models import (
     Revision,
     Thread,
 )
-from registry.services.notifications import mentions
-from registry.services.notifications.notices import notify
+from registry.notifications import mentions
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 

@@ -10,7 +10,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from registry.models import Integration, Notice, OutboxMessage, Person
-from registry.services import briefings, later_news, open_requests, recipients
+from registry.notifications import briefings, later_news, open_requests, recipients
 from registry.support.page_paths import find_integration_slug
 
 BURST = "burst"

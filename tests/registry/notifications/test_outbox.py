@@ -14,7 +14,7 @@ from django.utils import timezone
 
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
-from registry.services import outbox
+from registry.notifications import outbox
 from registry.services.background import queues
 from registry.tasks import prune_outbox
 

@@ -1,7 +1,7 @@
 """Notices about the end of an override that is still running."""
 
 from registry.models import Integration, Override, Person
-from registry.services.notifications.notices import notify
+from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
 

@@ -1,7 +1,7 @@
 """Who may still get a notice by e-mail."""
 
 from registry.models import Notice, Person
-from registry.services.recipients import may_be_mailed
+from registry.notifications.recipients import may_be_mailed
 from tests import sample_data
 
 

@@ -6,9 +6,8 @@ from registry.access import scoping, signing_teams
 from registry.design.diff import Verdict, compare
 from registry.design.record.field_names import rename_labels
 from registry.models import IndexedSystem, Person, Review, System
-from registry.services import briefings
-from registry.services.notifications import sign_requests
-from registry.services.notifications.notices import notify
+from registry.notifications import briefings, sign_requests
+from registry.notifications.notices import notify
 
 
 def notify_readers(review: Review, verdict: Verdict) -> None:

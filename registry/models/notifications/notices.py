@@ -4,9 +4,9 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Q
 
-from .accounts.people import Person
-from .checks import set_exactly_when
-from .review.reviews import Review
+from ..accounts.people import Person
+from ..checks import set_exactly_when
+from ..review.reviews import Review
 
 
 class Notice(models.Model):
