@@ -15,10 +15,10 @@ from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
 from api.shapes import Shape
 from registry.access import permissions
+from registry.audit import following
 from registry.design.record.findings import Problem
 from registry.models import Event
 from registry.review import log_reading
-from registry.services.audit import following
 
 PARAMETERS = (
     query_parameter("since", "A day or a time, such as 2026-03-03T09:00:00Z. UTC without an offset. Default: all."),

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from django.db import connection
 
+from registry.audit import integrity
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
-from registry.services.audit import integrity
 from tests import database, letters, sample_data, states
 
 pytestmark = pytest.mark.slow

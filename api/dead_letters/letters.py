@@ -21,6 +21,7 @@ from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import content_search, contents
 from registry.dead_letters.redrives import jobs, returns, targets, waves
@@ -36,7 +37,6 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
-from registry.services.audit import letter_reasons
 
 SELECTOR_FIELDS = (
     *("error_class", "event_type", "origin", "consumer", "ordering_key", "wire_id", "assignee"),

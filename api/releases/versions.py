@@ -12,8 +12,9 @@ from api.endpoints import Endpoint
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.releases.releases import get_environment
 from api.shapes import Page, Shape
+from registry.audit import data_flows
 from registry.design.record.classification import FILTER_VALUES, UNCLASSIFIED
-from registry.models import Integration, LivePeriod, data_flows, paginate
+from registry.models import Integration, LivePeriod, paginate
 from registry.models import Page as RowPage
 from registry.models.releases.versions import SignedVersion, load_live_versions
 from registry.models.sql import ExistsForRow

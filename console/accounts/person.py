@@ -20,8 +20,8 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions, signers
 from registry.accounts import holdings, people
+from registry.audit import person_history
 from registry.models import Event, Membership, Person, Review, filter_acting
-from registry.services.audit import person_history
 from registry.services.operations import delivery_problems
 from registry.support.shortening import shorten
 

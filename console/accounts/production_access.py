@@ -15,7 +15,7 @@ from console.forms.common import get_form_status
 from console.lists.list_exports import Row, make_writer
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.services.audit import past_access
+from registry.audit import past_access
 from registry.support.shortening import shorten
 
 USUAL_PERIOD = timedelta(days=7)

@@ -10,10 +10,11 @@ from django.utils import timezone
 
 from console.lists import list_exports, listings
 from console.requests import PageRequest
+from registry.audit import data_flows
 from registry.design.flow_sentences import VERBS
 from registry.design.record import labels
 from registry.design.record.classification import FILTER_VALUES, UNCLASSIFIED
-from registry.models import System, data_flows, paginate
+from registry.models import System, paginate
 from registry.support.days import parse_day
 
 MAX_COUNT = 1_000

@@ -8,9 +8,9 @@ from console.audit import log_filters
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit import event_names, integrity
 from registry.models import Event, Integration, Person, paginate
 from registry.review import log_reading
-from registry.services.audit import event_names, integrity
 
 MAX_SUGGESTIONS = 200
 MAX_VERIFIED = 200_000

@@ -6,9 +6,9 @@ from django.db.models import BigIntegerField, Q, Subquery, Value
 from django.db.models.functions import Coalesce, Concat
 from django.http import QueryDict
 
+from registry.audit import event_names, person_history
 from registry.models import Event, Integration, Person, Token
 from registry.models.audit import WITH_TOKEN, EventQuerySet
-from registry.services.audit import event_names, person_history
 from registry.support.shortening import shorten
 
 FILTERS = ("chain", "kind", "actor", "subject", "request", "about", "token", "from", "to")

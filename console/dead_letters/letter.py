@@ -22,13 +22,13 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters import actions, duplicates, edits, failure_headers, lineages, sources
 from registry.dead_letters.brokers.base import REDIS_FIELDS
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, LetterNote, Person, RedriveAttempt
-from registry.services.audit import letter_reasons
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import Conflict, DomainError
 from registry.support.shortening import shorten

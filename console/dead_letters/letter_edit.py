@@ -19,10 +19,10 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters import edits
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.models import DeadLetter, Person
-from registry.services.audit import letter_reasons
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import DomainError
 

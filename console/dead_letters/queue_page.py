@@ -29,6 +29,7 @@ from console.lists.listings import read_cursor
 from console.monitoring.charts import small_charts
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters import destinations, trends
 from registry.dead_letters.collection import first_look, reading_modes
 from registry.dead_letters.content import search_terms
@@ -42,7 +43,6 @@ from registry.models import (
 )
 from registry.models.dead_letters.letters import select_undecided
 from registry.monitoring import queue_states
-from registry.services.audit import letter_reasons
 from registry.support.errors import DomainError
 from registry.support.shortening import shorten
 

@@ -8,13 +8,13 @@ from typing import Any
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
+from registry.audit import letter_reasons
 from registry.dead_letters.redrives import differences, messages, stored_selectors
 from registry.dead_letters.redrives.jobs import WAVES, Progress
 from registry.dead_letters.redrives.results import Result, describe_return_time
 from registry.dead_letters.redrives.route import is_few
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetterSource, RedriveJob
-from registry.services.audit import letter_reasons
 from registry.support.errors import Invalid
 
 WIDTH, HEIGHT = 1_000, 10

@@ -21,6 +21,7 @@ from console.forms.form_pages import FormData
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters import edits
 from registry.dead_letters.content.excerpts import load_sent_excerpts
 from registry.dead_letters.redrives import jobs, results, waves
@@ -32,7 +33,6 @@ from registry.models import (
     paginate,
 )
 from registry.notifications import redrive_notices
-from registry.services.audit import letter_reasons
 from registry.support.errors import DomainError, Invalid
 from registry.support.shortening import shorten
 

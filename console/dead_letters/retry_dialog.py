@@ -25,6 +25,7 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters import destinations, edits, sources
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.collection import refreshing
@@ -37,7 +38,6 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, PayloadEdit, Person, RedriveJob
 from registry.models.dead_letters.sources import EXCHANGE
-from registry.services.audit import letter_reasons
 from registry.support.errors import DomainError, Invalid, NotAllowed
 from registry.support.shortening import shorten
 

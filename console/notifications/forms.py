@@ -4,9 +4,9 @@ from typing import Any, NamedTuple
 
 from django import forms
 
+from registry.audit.chat_messages import DISRUPTIONS
+from registry.audit.webhook_queue import OFFERED_KINDS, REDRIVE_REPORTS
 from registry.models import Team, Webhook
-from registry.services.audit.chat_messages import DISRUPTIONS
-from registry.services.audit.webhook_queue import OFFERED_KINDS, REDRIVE_REPORTS
 
 
 class EventGroup(NamedTuple):

@@ -13,9 +13,9 @@ from console.forms.form_pages import FormData, Link
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.audit.webhook_queue import KINDS
 from registry.models import Delivery, Webhook, paginate
 from registry.notifications import webhooks as keeping
-from registry.services.audit.webhook_queue import KINDS
 from registry.services.operations import delivery_problems
 from registry.support.errors import Invalid
 

@@ -18,6 +18,7 @@ from console.comparisons import verdicts
 from console.dead_letters import redrive_progress, statuses
 from console.integration import conditions
 from console.requests import PageRequest
+from registry.audit import event_names
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels, pointers
 from registry.design.record.field_names import name_field, rename_labels, spell_label
@@ -29,7 +30,6 @@ from registry.models.dead_letters.letters import strip_package
 from registry.models.topics import Declaration
 from registry.monitoring.promises.promise import Promise
 from registry.review.real_calls import describe_worst
-from registry.services.audit import event_names
 from registry.support.ages import MINUTE, format_age
 
 register = template.Library()

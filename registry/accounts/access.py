@@ -3,9 +3,9 @@
 from django.db import transaction
 
 from registry.access import permissions
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import AccessPolicy, Person
-from registry.services.audit import events
 from registry.support.errors import Invalid
 
 MAX_TOKEN_DAYS = 3_650

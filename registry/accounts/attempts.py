@@ -7,8 +7,8 @@ from django.db import transaction
 from prometheus_client import Counter
 
 from registry.accounts.counters import RateCounter
+from registry.audit import events
 from registry.models import Person
-from registry.services.audit import events
 from registry.support.errors import NotAllowed
 
 WINDOW_SECONDS = 15 * 60

@@ -6,11 +6,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Delegation, Person
 from registry.notifications import administration_notices
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

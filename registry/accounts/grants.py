@@ -11,10 +11,10 @@ from django.db.models import QuerySet
 
 from registry.access import permissions
 from registry.accounts import mails, people
+from registry.audit import events, person_changes
 from registry.design.record.findings import Problem
 from registry.models import Person
 from registry.services import locks
-from registry.services.audit import events, person_changes
 from registry.services.validation import clean_line
 from registry.services.withholding import guards
 from registry.signing import obstacles

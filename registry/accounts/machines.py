@@ -4,10 +4,10 @@ from django.db import transaction
 
 from registry.access import permissions
 from registry.accounts import people
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.withholding import guards
 from registry.support.errors import Invalid
 

@@ -12,10 +12,10 @@ from django.db.models import Q
 from registry.access import permissions
 from registry.accounts import attempts, links, mails, people, sessions
 from registry.accounts.attempts import Limit
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Person
 from registry.services import locks
-from registry.services.audit import events
 from registry.support import origin
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

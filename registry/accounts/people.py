@@ -13,11 +13,11 @@ from django.db.models import Q
 
 from registry.access import permissions, scoping
 from registry.accounts import links, mails, second_factors, sessions
+from registry.audit import events, person_changes
 from registry.design.record.findings import Problem
 from registry.models import Membership, Person, Team
 from registry.notifications import notices, review_notices
 from registry.services import locks
-from registry.services.audit import events, person_changes
 from registry.services.validation import Validator, clean_line
 from registry.services.withholding import guards
 from registry.signing import obstacles

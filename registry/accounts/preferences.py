@@ -2,9 +2,9 @@
 
 from django.db import transaction
 
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Person
-from registry.services.audit import events
 from registry.support.errors import Invalid
 
 

@@ -6,8 +6,8 @@ from django.conf import settings
 from django.db import transaction
 
 from registry.accounts import mails, people, tokens
+from registry.audit import events
 from registry.models import Person, Token
-from registry.services.audit import events
 from registry.support.errors import Conflict
 
 

@@ -5,8 +5,8 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef, QuerySet
 from django.utils import timezone
 
+from registry.audit import events
 from registry.models import Person, SignIn
-from registry.services.audit import events
 from registry.services.validation import truncate
 from registry.support import origin
 

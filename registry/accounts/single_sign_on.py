@@ -16,9 +16,9 @@ from registry.access import scoping
 from registry.accounts import links, mails, people, provider_answers
 from registry.accounts.identities import Identity
 from registry.accounts.people import ADMINISTRATORS, Access
+from registry.audit import events, person_changes
 from registry.models import FormerIdentity, Person
 from registry.services import locks
-from registry.services.audit import events, person_changes
 from registry.services.validation import is_storable
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

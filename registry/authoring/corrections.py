@@ -4,12 +4,12 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring import indexing, revisions
 from registry.catalog.deletion_plans import Blocker, DeletionPlan
 from registry.models import Comment, Description, Integration, Notice, Observation, Person, Revision, sql
 from registry.notifications import draft_notices
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_line
 from registry.services.withholding import guards
 from registry.support.errors import Conflict

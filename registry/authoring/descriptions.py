@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from registry import importers
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring import comparisons, indexing, revisions
 from registry.design.attached_files import compute_digest
 from registry.importers import Note
@@ -17,7 +18,6 @@ from registry.importers.reading import archives
 from registry.importers.reference.entries import Entry, limit_entries
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.services import locks
-from registry.services.audit import events
 from registry.support.errors import Conflict
 
 MAX_NOTES = 100

@@ -6,10 +6,10 @@ from typing import Any
 from django.db import transaction
 
 from registry.access import permissions
+from registry.audit import events
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
 from registry.models import HouseRule, Person
-from registry.services.audit import events
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, Invalid
 

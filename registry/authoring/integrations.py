@@ -9,12 +9,12 @@ from django.db import IntegrityError, transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring import revisions
 from registry.authoring.uploads import Source
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Revision
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Invalid

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from django.db import transaction
 
 from registry.access import permissions
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Tag, Tagging
 from registry.models.authoring import stages
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Invalid

@@ -9,13 +9,13 @@ from django.db.models import Count, Max
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring import review_dates
 from registry.design.record.findings import Problem
 from registry.models import InstanceReport, Integration, Person
 from registry.notifications import integration_notices
 from registry.releases import checked_versions, compared_contracts, retiring, schedules
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

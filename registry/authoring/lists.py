@@ -3,10 +3,10 @@
 from django.db import IntegrityError, transaction
 
 from registry.access import permissions
+from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import ListPreference, Person, SavedView
 from registry.models.authoring.lists import LISTS, MAX_QUERY_LENGTH
-from registry.services.audit import events
 from registry.services.validation import clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

@@ -7,11 +7,11 @@ from django.db.models import F
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import Integration, Person
 from registry.models.authoring.integrations import REVIEW_NOTICE
 from registry.notifications import integration_notices
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict, NotAllowed
 

@@ -9,6 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions, scoping
+from registry.audit import events
 from registry.authoring import across, attachment_secrets, draft_history, indexing, unknown_fields
 from registry.authoring.uploads import Source
 from registry.catalog import entries
@@ -26,7 +27,6 @@ from registry.design.writing.identities import Identities
 from registry.models import Contribution, DraftAside, DraftEdit, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict, Invalid, Stale

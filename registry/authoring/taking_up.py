@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from django.db import transaction
 
 from registry.access import withholding
+from registry.audit import events
 from registry.authoring import descriptions_aside, putting_aside, revisions
 from registry.delivery.differences import SettingChange, find_lost
 from registry.design import merge, secret_text
@@ -26,7 +27,6 @@ from registry.models import (
     Visit,
 )
 from registry.notifications import draft_notices
-from registry.services.audit import events
 from registry.support.errors import Conflict
 
 Loss = tuple[Environment, SettingChange]

@@ -7,11 +7,11 @@ from django.db import transaction
 from django.db.models import Count, JSONField, TextField, Value
 
 from registry.access import permissions
+from registry.audit import events
 from registry.catalog import taken_names
 from registry.design import custom_values
 from registry.models import CustomField, Integration, Person, System
 from registry.models.sql import Sql
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict

@@ -13,6 +13,7 @@ from django.db.models import OuterRef
 from django.db.models.functions import JSONArray
 
 from registry.access import permissions, scoping
+from registry.audit import events, person_changes
 from registry.catalog import taken_names
 from registry.catalog.custom_fields import clean_system_values
 from registry.design.record import DesignRecord
@@ -35,7 +36,6 @@ from registry.models import (
 from registry.models.monitoring import measurements
 from registry.notifications import review_notices
 from registry.services import locks, search_entries, system_index
-from registry.services.audit import events, person_changes
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.signing import obstacles

@@ -8,6 +8,7 @@ from django.db.models import Q, QuerySet
 from django.forms import model_to_dict
 
 from registry.access import permissions
+from registry.audit import events, person_changes
 from registry.catalog import mentions, needed_signers
 from registry.catalog.deletion_plans import DeletionPlan, list_names
 from registry.catalog.map_rows import MapFilters
@@ -27,7 +28,6 @@ from registry.models import (
     Webhook,
 )
 from registry.services import locks
-from registry.services.audit import events, person_changes
 from registry.support.errors import Conflict
 
 Entry = Team | System | Environment

@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.accounts import machines
 from registry.accounts.identities import Identity
+from registry.audit import events
 from registry.authoring import starting
 from registry.change_sets import drafts, reading, runs
 from registry.design.change_sets.edits import ASKED, Edit
@@ -19,7 +20,6 @@ from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Role, filter_by_permission
 from registry.notifications import change_set_notices
 from registry.review import reviews
-from registry.services.audit import events
 from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from django.db import transaction
 
 from registry.access import permissions
+from registry.audit import events
 from registry.configuration import plans
 from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord, Problem
@@ -15,7 +16,6 @@ from registry.importers.record_files import read_record
 from registry.importing import record_plans
 from registry.models import Integration, Person
 from registry.review import applying
-from registry.services.audit import events
 from registry.support.errors import Conflict, Invalid
 
 

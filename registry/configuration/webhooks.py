@@ -5,10 +5,10 @@ from typing import Annotated
 from django.db.models import QuerySet
 
 from registry.access import permissions
+from registry.audit.webhook_queue import KINDS
 from registry.configuration.base import Entry, Fields, IdFacts, Names, Reference, Resource, Saved, list_of, one_of
 from registry.models import Person, Team, Webhook
 from registry.notifications import webhooks
-from registry.services.audit.webhook_queue import KINDS
 
 
 class WebhookEntry(Entry):

@@ -8,6 +8,7 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.dead_letters import ledger, lineages, reasons, second_person
 from registry.dead_letters.content import content_search, payloads
 from registry.dead_letters.redrives import results
@@ -25,7 +26,6 @@ from registry.models import (
 )
 from registry.models.dead_letters.redrives import IS_SENT
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict
 

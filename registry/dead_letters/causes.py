@@ -10,13 +10,13 @@ from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.dead_letters.collection import rereading
 from registry.dead_letters.subjects import format_subject
 from registry.dead_letters.trends import truncate_to_hour
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
 from registry.models.dead_letters.sources import READINGS_KEPT_DAYS
 from registry.services import locks
-from registry.services.audit import events
 from registry.support.errors import Conflict
 
 ADD_TO_GROUPS = """

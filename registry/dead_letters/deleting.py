@@ -6,6 +6,7 @@ from typing import Any
 from django.db import connection, transaction
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
+from registry.audit import events
 from registry.dead_letters.retention import ENDED
 from registry.models import (
     DeadLetter,
@@ -17,7 +18,6 @@ from registry.models import (
     RedriveItem,
     RedriveJob,
 )
-from registry.services.audit import events
 
 BATCH = 2_000
 

@@ -1,6 +1,6 @@
 """Stores the reasons that people give, and compares each with the masked values of all of its messages (ADR 83).
 
-`registry.services.audit.letter_reasons` decides who reads them.
+`registry.audit.letter_reasons` decides who reads them.
 """
 
 import secrets
@@ -12,11 +12,11 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
 
+from registry.audit import letter_reasons
 from registry.dead_letters.content import hidden_values, payloads
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetter, DeadLetterSource, LetterReason, Payload, RedriveJob
-from registry.services.audit import letter_reasons
 from registry.services.validation import clean_remark
 from registry.support.sealing import SourceCipher
 

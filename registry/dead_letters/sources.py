@@ -8,6 +8,7 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.dead_letters import causes
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.collection import refreshing, rereading
@@ -26,7 +27,6 @@ from registry.design.record.findings import Problem
 from registry.models import Broker, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, Team
 from registry.models.dead_letters.sources import CONVENTIONS, DEFAULT_RETENTION_DAYS
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support import sealing

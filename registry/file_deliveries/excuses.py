@@ -8,11 +8,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.file_deliveries import settling
 from registry.file_deliveries.histories import load_terms
 from registry.models import Environment, FileExcuse, FileFeed, Integration, Person
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict
 

@@ -7,6 +7,7 @@ from pathlib import PureWindowsPath
 from django.db import transaction
 from django.utils import timezone
 
+from registry.audit import events
 from registry.design import secret_text
 from registry.design.definitions.files import read as read_pattern
 from registry.design.record.base import MAX_LINE_LENGTH
@@ -26,7 +27,6 @@ from registry.models import (
 )
 from registry.models.monitoring.synthetic_checks import MAX_DELAY
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, NotAllowed
 

@@ -14,6 +14,7 @@ from django.utils import timezone
 
 from registry import importers
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring import uploads
 from registry.design.record.findings import Problem
 from registry.importing import description_updates, remote_files
@@ -22,7 +23,6 @@ from registry.models import FollowedSource, Integration, Person
 from registry.notifications import integration_notices
 from registry.outgoing import outgoing_http
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator, truncate
 from registry.services.withholding import guards
 from registry.support import sealing

@@ -138,7 +138,7 @@ CREATE TRIGGER release_counter_guard BEFORE UPDATE ON registry_releasecounter
     FOR EACH ROW EXECUTE FUNCTION registry_release_counter_guard();
 """
 
-# Each field as "<bytes>:<text>", so that no two different events give the same text. registry/services/audit/events.py
+# Each field as "<bytes>:<text>", so that no two different events give the same text. registry/audit/events.py
 # computes the same in Python. The lock on the head row puts the events of one chain in the order they commit.
 TRAIL = """
 CREATE FUNCTION registry_length_safe(VARIADIC fields text[]) RETURNS text

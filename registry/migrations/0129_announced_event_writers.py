@@ -1,6 +1,6 @@
 from django.db import migrations
 
-# registry/services/audit/following.py reads these locks. They are shared, so writers never wait for each other.
+# registry/audit/following.py reads these locks. They are shared, so writers never wait for each other.
 ANNOUNCE = """
 CREATE FUNCTION registry_announce_event_writer() RETURNS trigger
 LANGUAGE plpgsql SET search_path = public, pg_temp AS $$

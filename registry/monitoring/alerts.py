@@ -10,12 +10,12 @@ from django.db.models.functions import Greatest
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import Alert, Alertmanager, AlertTest, Environment, Integration, Person, RuleReading
 from registry.models.monitoring.alerts import RETENTION
 from registry.monitoring.rendering.proof_rules import TEST_LABEL
 from registry.monitoring.server_readings import load_servers
 from registry.releases import safeguard
-from registry.services.audit import events
 from registry.support.errors import Conflict
 
 MAX_NAME_LENGTH = 300

@@ -7,11 +7,11 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef, Q
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import FailedTest, Integration, LivePeriod, Person, Revision, ScenarioResult, System, Version
 from registry.models.monitoring.scenarios import RETENTION
 from registry.releases.effective_results import find_titles, hash_tests, select_failed_tests
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
 from registry.support.shortening import shorten

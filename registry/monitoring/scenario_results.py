@@ -11,6 +11,7 @@ from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import (
     FailedTest,
     Integration,
@@ -27,7 +28,6 @@ from registry.monitoring.branches import NO_BRANCH, Branch, explain_ignored
 from registry.releases import effective_results
 from registry.releases.effective_results import hash_tests, load_version_results
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 
 Outcome = Literal["passed", "failed"]

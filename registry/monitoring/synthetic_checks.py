@@ -12,6 +12,7 @@ from django.db.models.functions import Round
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.synthetic_requests import (
@@ -34,7 +35,6 @@ from registry.models import (
 from registry.monitoring import check_credentials
 from registry.releases import checked_versions
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support.errors import Conflict

@@ -13,11 +13,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events, webhook_queue
+from registry.audit.webhook_queue import KINDS
 from registry.models import Delivery, Person, Team, Webhook
 from registry.notifications import deliveries
 from registry.outgoing import outgoing_http
-from registry.services.audit import events, webhook_queue
-from registry.services.audit.webhook_queue import KINDS
 from registry.services.background import back_off
 from registry.services.validation import Validator
 from registry.services.withholding import guards

@@ -10,6 +10,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import Environment, Integration, Override, Person, Release
 from registry.models.releases.overrides import MAX_OVERRIDE
 from registry.notifications.override_notices import notify_ending_soon
@@ -19,7 +20,6 @@ from registry.releases.plans.loading import load_plan
 from registry.releases.plans.obstacles import OVERRIDE_HAS_ENDED
 from registry.releases.plans.state import DEFAULT_OVERRIDE_MINUTES, Action, Step
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict
 

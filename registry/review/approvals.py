@@ -6,13 +6,13 @@ from typing import get_args
 from django.db import transaction
 
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring.labels import MAX_TAG_LENGTH
 from registry.design.record import SECTIONS
 from registry.design.record.base import is_slug
 from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, Person, Role, System, Team
-from registry.services.audit import events
 from registry.services.validation import Validator, truncate
 from registry.services.withholding import guards
 

@@ -11,6 +11,7 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring.revisions import format_subject
 from registry.design.record.documents import to_canonical_bytes
 from registry.models import (
@@ -25,7 +26,6 @@ from registry.models import (
     Person,
 )
 from registry.review import threads
-from registry.services.audit import events
 from registry.services.validation import clean_text
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.page_paths import build_path

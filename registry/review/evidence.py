@@ -9,13 +9,13 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry.access import withholding
+from registry.audit import events, integrity, letter_reasons
 from registry.authoring import exports
 from registry.design.attached_files import compute_digest, to_file_name
 from registry.exporting import EVIDENCE
 from registry.models import ChainCheckpoint, Description, Event, Person, Release, Review
 from registry.review import comment_versions, log_reading
 from registry.review.evidence_files import SCRIPT, omissions
-from registry.services.audit import events, integrity, letter_reasons
 from registry.support import signing, streaming
 from registry.support.zip_files import write_zip
 

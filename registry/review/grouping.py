@@ -9,6 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import signers
+from registry.audit import events
 from registry.authoring import descriptions, verdicts
 from registry.delivery import repeated_writes
 from registry.design.change_sets.stored import Preview
@@ -21,7 +22,6 @@ from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Rev
 from registry.notifications import change_set_notices, sign_requests
 from registry.review import real_calls
 from registry.review.traffic import Traffic, load_traffic
-from registry.services.audit import events
 from registry.services.validation import clean_line, mask_and_advise
 
 BATCH_SIZE = 50

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable, Iterator
 
+from registry.audit import letter_reasons
 from registry.models import Event, Person
 from registry.review import comment_versions
-from registry.services.audit import letter_reasons
 
 
 def prepare(log: Iterable[Event], reader: Person) -> Iterator[Event]:

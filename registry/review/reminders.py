@@ -9,6 +9,7 @@ from django.db.models import Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import (
     SIDES,
     TEAM_ROLES,
@@ -22,7 +23,6 @@ from registry.models import (
 )
 from registry.notifications import review_notices, sign_requests
 from registry.services import locks
-from registry.services.audit import events
 from registry.support.errors import Conflict, NotAllowed
 
 DueNudge = tuple[Review, Nudge.Kind, int]

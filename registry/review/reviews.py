@@ -10,6 +10,7 @@ from registry.access import permissions
 from registry.access.permissions import RoleOffer
 from registry.accounts import passwords, single_sign_on
 from registry.accounts.identities import Identity
+from registry.audit import events
 from registry.authoring import descriptions, review_dates, revisions, verdicts
 from registry.authoring.revisions import format_subject
 from registry.design.diff import compare
@@ -35,7 +36,6 @@ from registry.releases.forecasts import Forecast, forecast_approval
 from registry.releases.plans.plan import StalePlan
 from registry.review import deprecations, grouping, pending, submitting, threads, traffic
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_text
 from registry.services.withholding import guards
 from registry.signing import obstacles, requirements

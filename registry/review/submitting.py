@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from registry.access import permissions, scoping
 from registry.accounts import machines
+from registry.audit import events
 from registry.authoring import consumers, readiness, verdicts
 from registry.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.design.diff import compare
@@ -18,7 +19,6 @@ from registry.models import Person, Review, Revision
 from registry.notifications import lead_notices, review_notices
 from registry.review import grouping, obstacles, pending
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.signing import requirements
 

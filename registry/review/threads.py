@@ -8,6 +8,7 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.authoring.revisions import format_subject, parse
 from registry.design import secret_text
 from registry.design.record import documents, pointers
@@ -16,7 +17,6 @@ from registry.design.writing import safe_to_repeat
 from registry.models import Comment, Integration, PendingComment, Person, Review, Revision, Thread
 from registry.notifications import comment_notices
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import clean_text, mask_and_advise
 from registry.support.errors import Conflict, Invalid
 

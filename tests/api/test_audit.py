@@ -7,8 +7,8 @@ from datetime import UTC, datetime, timedelta, timezone
 import psycopg
 import pytest
 
+from registry.audit import events
 from registry.models import Event
-from registry.services.audit import events
 from registry.services.operations import backups
 from tests.database import database_url
 from tests.queries import QueryLimit

@@ -5,9 +5,9 @@ from django.db import connection, connections
 
 from bench import machine
 from bench.pages import bare, load, measure, records, report, tables, visits
+from registry.audit import integrity
 from registry.design.record import documents
 from registry.models import Event, Integration, Release, SearchEntry
-from registry.services.audit import integrity
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from registry.services.audit.webhook_queue import OFFERED_KINDS
+from registry.audit.webhook_queue import OFFERED_KINDS
 from server import references
 
 PROJECT = Path(__file__).parents[2]

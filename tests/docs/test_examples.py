@@ -11,12 +11,12 @@ from sdk_contract.registry import TOKEN, Registry
 
 from registry import importers
 from registry.accounts import tokens
+from registry.audit import webhook_queue
 from registry.dead_letters.content import conventions, envelopes, personal_fields
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record import documents
 from registry.models import Environment, Event
 from registry.releases import releases
-from registry.services.audit import webhook_queue
 from tests import letters
 from tests.api.conftest import client_for as client_for
 from tests.console.authoring.samples import second as second

@@ -13,6 +13,7 @@ import pytest
 from django.test import Client
 
 from console.authoring import saving
+from registry.audit import integrity
 from registry.catalog import entries as catalogs
 from registry.models import (
     FIVE_ROLES,
@@ -30,7 +31,6 @@ from registry.models import (
     Team,
 )
 from registry.review import reviews, submitting, threads
-from registry.services.audit import integrity
 from registry.support.errors import Conflict, NotAllowed
 from tests import sample_data
 from tests.console.browsing import sign_in

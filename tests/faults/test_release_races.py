@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry.audit import integrity
 from registry.authoring import revisions
 from registry.models import (
     Environment,
@@ -25,7 +26,6 @@ from registry.models import (
 )
 from registry.releases import overrides, releases, schedules
 from registry.review import submitting
-from registry.services.audit import integrity
 from tests.faults.racing import Race, make_signing, name_outcomes, race
 from tests.registry.releases.live_steps import PATCH
 

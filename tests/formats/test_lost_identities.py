@@ -5,11 +5,11 @@ from importlib import import_module
 import pytest
 from django.db import IntegrityError, transaction
 
+from registry.audit import integrity
 from registry.authoring import revisions
 from registry.design.record import documents
 from registry.models import PendingComment, Revision, Thread
 from registry.review import pending, threads
-from registry.services.audit import integrity
 from tests import database
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import Window, load_revision

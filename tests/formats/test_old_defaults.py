@@ -8,10 +8,10 @@ import pytest
 from django.apps import apps
 from django.db import connection
 
+from registry.audit import integrity
 from registry.authoring import putting_aside, revisions, taking_up
 from registry.models import DraftEdit, Person, Revision, Thread
 from registry.review import reviews, submitting, threads
-from registry.services.audit import integrity
 from tests import database, sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, SLUG, Window, load_revision

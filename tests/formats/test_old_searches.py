@@ -6,10 +6,10 @@ import pytest
 from django.apps import apps
 from django.urls import reverse
 
+from registry.audit import integrity
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import Event, LetterSearch, RedriveJob
-from registry.services.audit import integrity
 from tests import database
 from tests.console.browsing import text
 from tests.console.dead_letters.queues import queue as queue

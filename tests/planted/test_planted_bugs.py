@@ -65,7 +65,7 @@ BUGS = {
         ("tests/registry/review/test_reviews.py::test_contributor_since_the_last_approval_cannot_approve",),
     ),
     "the audit outside the transaction": Bug(
-        "registry/services/audit/events.py",
+        "registry/audit/events.py",
         "    event.save(force_insert=True)\n",
         "    from django.db import transaction\n\n    transaction.on_commit(lambda: event.save(force_insert=True))\n",
         ("tests/registry/review/test_reviews.py::test_the_fifth_signature_approves_and_releases_everywhere",),

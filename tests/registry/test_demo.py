@@ -18,6 +18,7 @@ from django.core.management import CommandError, call_command
 from django.utils import timezone
 
 from registry.accounts import tokens
+from registry.audit import integrity
 from registry.demo import files, letters, services
 from registry.demo.access_file import write_access_file
 from registry.demo.files import Step, Story
@@ -47,7 +48,6 @@ from registry.models import (
 from registry.models.monitoring import history, minutes
 from registry.monitoring import sampling
 from registry.releases import board, instances
-from registry.services.audit import integrity
 from tests.letters import count_imbalance
 
 pytestmark = pytest.mark.long("servers")

@@ -135,7 +135,7 @@ def collect_value_names() -> dict[str, Iterable[str]]:
     from registry.exporting import EXPORTERS
     from registry.releases.dialects import DIALECTS
 
-    events = importlib.import_module("registry.services.audit.webhook_queue").KINDS
+    events = importlib.import_module("registry.audit.webhook_queue").KINDS
     return {
         "problem types": problems,
         "webhook events": events,

@@ -16,8 +16,8 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.access.withholding.tables import EDITABLE
+from registry.audit import webhook_queue
 from registry.models import Integration, Membership, Person, Team, Webhook, Withholding
-from registry.services.audit import webhook_queue
 from tests import sample_data
 from tests.access import company
 from tests.console.browsing import read_fragment_form, sign_in

@@ -6,6 +6,7 @@ import pytest
 from django.utils import timezone
 
 from registry.accounts import machines, people
+from registry.audit.webhook_queue import KINDS
 from registry.authoring import corrections, house_rules, integrations, labels
 from registry.catalog import custom_fields
 from registry.importing import followed_sources, sheet_imports
@@ -17,7 +18,6 @@ from registry.monitoring.observations import name_rules, servers
 from registry.monitoring.server_access import Access
 from registry.notifications import webhooks
 from registry.review import approvals
-from registry.services.audit.webhook_queue import KINDS
 from registry.services.set_up import organisation
 from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed

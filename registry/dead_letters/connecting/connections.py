@@ -18,6 +18,7 @@ from django.db.models import F
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.dead_letters import brokers
 from registry.dead_letters.brokers import (
     BROKERS,
@@ -44,7 +45,6 @@ from registry.dead_letters.connecting.broker_logins import AWS_PREFIX
 from registry.dead_letters.connecting.broker_networks import BlockedConnectionError
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_http
-from registry.services.audit import events
 from registry.services.background import back_off
 from registry.services.validation import Validator
 from registry.services.withholding import guards

@@ -8,6 +8,7 @@ from django.db import transaction
 from django.db.models import Count, Max, QuerySet
 
 from registry.access import permissions
+from registry.audit import events, letter_reasons
 from registry.dead_letters import actions, edits
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import Mask, MaskedPayload, mask_payload
@@ -15,7 +16,6 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.subjects import format_subject
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, Person
-from registry.services.audit import events, letter_reasons
 from registry.support import streaming
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.sealing import SourceCipher

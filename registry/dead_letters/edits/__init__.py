@@ -10,6 +10,7 @@ from django.db.models import Count, F, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import letter_reasons
 from registry.dead_letters import actions, reasons
 from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.collection import parsing
@@ -27,7 +28,6 @@ from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
 from registry.models.dead_letters.letters import GENERATED_ID
 from registry.services import locks
-from registry.services.audit import letter_reasons
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 from registry.support.errors import Conflict, Invalid
 

@@ -11,6 +11,7 @@ from django.db.models.functions import Coalesce, NullIf
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events, letter_reasons
 from registry.dead_letters import destinations, ledger, reasons
 from registry.dead_letters.redrives import holds, results, stored_selectors, targets
 from registry.dead_letters.redrives.holds import Hold
@@ -22,7 +23,6 @@ from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, R
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.notifications import redrive_notices
 from registry.services import locks
-from registry.services.audit import events, letter_reasons
 from registry.services.background import queues
 from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict, NotAllowed

@@ -5,10 +5,10 @@ from typing import Any
 
 from django.core.management.base import CommandError, CommandParser
 
+from registry.audit import integrity
 from registry.design.quantities.plurals import format_count
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
-from registry.services.audit import integrity
 from registry.services.operations import audit_archives
 
 

@@ -8,6 +8,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import AlertTest, Environment, Integration, Person
 from registry.models.monitoring.alerting import TEST_DURATION
 from registry.monitoring import designs
@@ -17,7 +18,6 @@ from registry.monitoring.alerting.states import AlertState, check_alerts
 from registry.monitoring.alerting.verdicts import LOADED, State
 from registry.monitoring.rendering.proof_rules import TEST_ALERT, TEST_LABEL
 from registry.services import locks
-from registry.services.audit import events
 from registry.support.errors import Conflict
 
 

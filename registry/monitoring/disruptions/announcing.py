@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from django.db import transaction
 from django.utils import timezone
 
+from registry.audit import events
 from registry.models import Disruption, DisruptionWatch, Person, sql
 from registry.monitoring.disruptions import (
     calls,
@@ -24,7 +25,6 @@ from registry.monitoring.disruptions.messages import Message
 from registry.monitoring.disruptions.symptoms import Kind, State
 from registry.monitoring.disruptions.tracking import TrackedDisruption
 from registry.notifications.notices import notify
-from registry.services.audit import events
 from registry.telemetry.current import WINDOW_S
 
 logger = logging.getLogger(__name__)

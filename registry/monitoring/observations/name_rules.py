@@ -5,9 +5,9 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import NameRule, Observation, Person, System
 from registry.models.monitoring.telemetry import MAX_NAME_LENGTH
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 

@@ -6,6 +6,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import (
     Environment,
     LeftOutCalls,
@@ -16,7 +17,6 @@ from registry.models import (
     TelemetryServer,
 )
 from registry.monitoring.server_access import Access, clean_access, set_secret
-from registry.services.audit import events
 from registry.services.background import back_off, queues
 from registry.services.validation import Validator
 from registry.services.withholding import guards

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import asdict
 from typing import Any
 
+from registry.audit import events
 from registry.delivery.rollouts import hash_instance_name
 from registry.design.quantities.plurals import join_words
 from registry.design.record.documents import to_canonical_bytes
@@ -17,7 +18,6 @@ from registry.releases.plans import endings
 from registry.releases.plans.obstacles import RELEASE_TO_ALL
 from registry.releases.plans.plan import Ending, Plan, StalePlan, require_as_seen
 from registry.releases.plans.state import Action
-from registry.services.audit import events
 from registry.support import signing
 from registry.support.errors import Conflict
 

@@ -4,13 +4,13 @@ from datetime import datetime
 from typing import Any
 
 from registry.access import permissions
+from registry.audit import events
 from registry.models import Override, Person, Rollout, ScheduledRelease
 from registry.notifications.integration_notices import find_responsible_people
 from registry.notifications.notices import notify
 from registry.notifications.override_notices import notify_extended
 from registry.releases.plans.notes import describe_ending, describe_later_ending, describe_reverted_override
 from registry.releases.plans.plan import Ending, get_owner
-from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH
 from registry.support.page_paths import build_path
 

@@ -10,9 +10,9 @@ from typing import Any
 from django.db import connection, transaction
 from django.db.models import Max
 
+from registry.audit import events, integrity
 from registry.models import ChainCheckpoint, Event
 from registry.review.evidence_files.check import EVENT_FIELDS
-from registry.services.audit import events, integrity
 from registry.services.operations import folders
 from registry.support import signing, streaming
 from registry.support.errors import Conflict

@@ -10,8 +10,8 @@ from django.db.migrations.recorder import MigrationRecorder
 from django.utils.crypto import salted_hmac
 from psycopg import sql
 
+from registry.audit import events
 from registry.models import Event
-from registry.services.audit import events
 from registry.services.operations import folders, postgres_clients
 from registry.support.errors import Conflict
 

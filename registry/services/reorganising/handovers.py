@@ -6,9 +6,9 @@ from django.db import transaction
 from django.db.models import F, QuerySet
 from django.db.models.functions import Coalesce
 
+from registry.audit import events
 from registry.models import Handover, IndexedParty, Integration, Person, Team
 from registry.services import search_entries
-from registry.services.audit import events
 
 
 def hand_over(parties: QuerySet[IndexedParty], team: Team, *, by: Person) -> None:

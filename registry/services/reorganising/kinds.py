@@ -8,6 +8,7 @@ from django.db.models import Max, Q, QuerySet
 from django.forms import model_to_dict
 
 from registry.accounts import holdings, machines, people
+from registry.audit import events
 from registry.catalog import entries
 from registry.design.record.findings import Problem
 from registry.models import (
@@ -28,7 +29,6 @@ from registry.models import (
 )
 from registry.models.authoring.index import NEWEST_STATES
 from registry.models.reorganisations import find_merger
-from registry.services.audit import events
 from registry.support.errors import Invalid
 from registry.support.page_paths import build_path
 

@@ -8,9 +8,9 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.accounts import people
+from registry.audit import events
 from registry.models import Person, Reorganisation, ReviewCheck, filter_by_permission
 from registry.notifications import administration_notices
-from registry.services.audit import events
 from registry.signing import obstacles
 from registry.support.errors import Conflict, NotAllowed
 

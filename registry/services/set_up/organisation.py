@@ -8,13 +8,13 @@ from django.db import transaction
 
 from registry.access import permissions
 from registry.accounts import people
+from registry.audit import events
 from registry.authoring import attachments, review_dates
 from registry.catalog import entries
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode
 from registry.services import locks
-from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.services.withholding import guards
 from registry.support import names

@@ -5,11 +5,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions, withholding
+from registry.audit import events
 from registry.design.withheld_text import WithheldText
 from registry.models import Person, SearchEntry, SearchWord, Withholding
 from registry.search import words
 from registry.services import search_entries
-from registry.services.audit import events
 from registry.services.validation import Validator, clean_remark
 from registry.services.withholding import places
 from registry.support.errors import Conflict

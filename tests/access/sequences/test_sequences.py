@@ -12,11 +12,11 @@ from django.utils import timezone
 from registry import tasks
 from registry.access import signers
 from registry.accounts import tokens
+from registry.audit import past_access
 from registry.authoring import revisions
 from registry.models import Event, Notice, Review
 from registry.notifications import review_notices, sign_requests
 from registry.releases import overrides
-from registry.services.audit import past_access
 from tests import letters, sample_data, states
 from tests.access.sequences.model import Account
 from tests.access.sequences.steps import JSON, OIDC_GROUPS, Steps, load_person

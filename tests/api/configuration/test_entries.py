@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from registry.accounts import machines, people
+from registry.audit.event_names import LABELS
 from registry.configuration.resources import RESOURCES
 from registry.models import (
     DeadLetterSource,
@@ -18,7 +19,6 @@ from registry.models import (
     System,
     Webhook,
 )
-from registry.services.audit.event_names import LABELS
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.drafts import save_section

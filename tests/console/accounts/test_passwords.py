@@ -12,10 +12,10 @@ from django.core.management import call_command
 from django.test import Client
 
 from registry.accounts import links
+from registry.audit import events
 from registry.models import OutboxMessage, Person
 from registry.notifications import outbox
 from registry.review import reviews
-from registry.services.audit import events
 from registry.support.errors import NotAllowed
 from tests.console.accounts.steps import (
     NEW_PASSWORD,

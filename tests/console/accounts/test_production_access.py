@@ -9,9 +9,9 @@ from model_bakery import baker
 
 from registry.accounts import grants, machines, people, tokens
 from registry.accounts.people import Access
+from registry.audit import events, integrity
 from registry.catalog import entries
 from registry.models import ChainCheckpoint, Person
-from registry.services.audit import events, integrity
 from tests import sample_data
 from tests.api.conftest import make_token_client
 from tests.console.browsing import sign_in, text

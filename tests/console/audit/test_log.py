@@ -9,12 +9,12 @@ from django.urls import reverse
 from model_bakery import baker
 
 from console.audit import log
+from registry.audit import events
 from registry.catalog import entries
 from registry.dead_letters import actions as decided
 from registry.models import Environment, Event, Integration, Person
 from registry.notifications import webhooks
 from registry.releases import overrides
-from registry.services.audit import events
 from tests import letters
 from tests.console.browsing import sign_in, text
 from tests.queries import QueryLimit

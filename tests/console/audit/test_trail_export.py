@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from django.test import Client
 
+from registry.audit import events
 from registry.models import Event, Integration, Person
-from registry.services.audit import events
 
 
 @pytest.fixture

@@ -19,6 +19,8 @@ from django.db import connection
 from django.urls import reverse
 from model_bakery import baker
 
+from registry.audit import events, integrity, letter_reasons, webhook_queue
+from registry.audit.letter_reasons import DOTS
 from registry.dead_letters import actions, bulk_actions, deleting, edits, ledger, reasons, retention
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.content import contents
@@ -39,8 +41,6 @@ from registry.models import (
 )
 from registry.notifications import notices, redrive_notices
 from registry.review import log_reading
-from registry.services.audit import events, integrity, letter_reasons, webhook_queue
-from registry.services.audit.letter_reasons import DOTS
 from tests import letters, sample_data
 from tests.access import company
 from tests.console.browsing import sign_in, text

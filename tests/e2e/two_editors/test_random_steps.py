@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
+from registry.audit import integrity
 from registry.authoring import draft_history, integrations
 from registry.design.record import documents
 from registry.review import threads
-from registry.services.audit import integrity
 from tests import sample_data
 from tests.e2e.conftest import WatchedContext, give_session
 from tests.e2e.two_editors.model import Deletion, Input, Insertion, Model, Paragraph, build_document, read_values

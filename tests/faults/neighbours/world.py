@@ -16,6 +16,7 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
+from registry.audit import events
 from registry.dead_letters.redrives import jobs
 from registry.models import (
     DeadLetterSource,
@@ -29,7 +30,6 @@ from registry.models import (
 )
 from registry.notifications import outbox
 from registry.releases import pact_status
-from registry.services.audit import events
 from registry.services.background import heartbeats, queues
 from registry.support import sealing
 from server.launching.processes import spawn, stop

@@ -4,9 +4,9 @@ import pytest
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
 
+from registry.audit import integrity
 from registry.authoring import integrations, labels, lifecycle
 from registry.models import Event, Integration, Person, Tag
-from registry.services.audit import integrity
 from registry.support.errors import Invalid, NotAllowed
 
 

@@ -21,6 +21,7 @@ from hypothesis.stateful import (
 )
 
 from registry.accounts import delegations
+from registry.audit import integrity
 from registry.authoring import integrations, revisions
 from registry.models import (
     FIVE_ROLES,
@@ -36,7 +37,6 @@ from registry.models import (
     Thread,
 )
 from registry.review import reviews, submitting, threads
-from registry.services.audit import integrity
 from registry.support.errors import DomainError
 from tests import sample_data
 from tests.drafts import save_section

@@ -4,10 +4,10 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.db import DatabaseError, connection, transaction
 
+from registry.audit import integrity
 from registry.authoring import integrations
 from registry.dead_letters import restore_detection
 from registry.models import Event, Integration, Person
-from registry.services.audit import integrity
 from tests import sample_data
 
 TAMPERING = [

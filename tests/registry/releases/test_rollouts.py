@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from api.releases import shapes
 from registry.accounts import tokens
+from registry.audit import integrity
 from registry.authoring import revisions
 from registry.catalog import entries
 from registry.delivery.rollouts import hash_instance_name
@@ -18,7 +19,6 @@ from registry.models import Event, Instance, Notice, Person, Rollout, System
 from registry.releases import board, overrides, rollouts
 from registry.releases.instances import Counters, IntegrationReport, Refusal
 from registry.review import submitting
-from registry.services.audit import integrity
 from registry.support.errors import Conflict
 from tests import database
 from tests.api.conftest import make_token_client

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from django.db import connection
 
+from registry.audit import events
 from registry.dead_letters import edits
 from registry.dead_letters.brokers import Broker
 from registry.dead_letters.collection import collecting
@@ -19,7 +20,6 @@ from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
 from registry.dead_letters.redrives.settling import SendResult
 from registry.models import DeadLetter, DeadLetterSource, Event, Person, RedriveAttempt, RedriveItem, RedriveJob
-from registry.services.audit import events
 from registry.support.errors import DomainError
 from tests import background, database
 from tests import letters as factories

@@ -6,10 +6,10 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.audit import chat_messages
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives import waves
 from registry.models import DeadLetterSource, Event, Notice, OutboxMessage, Person
-from registry.services.audit import chat_messages
 from tests import letters
 from tests.console.browsing import form, sign_in, text
 from tests.registry.dead_letters.redrives.progressing import run_cycles, wait

@@ -8,10 +8,10 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.db import IntegrityError, transaction
 
+from registry.audit import events, integrity
 from registry.models import ChainCheckpoint, Event, Review
 from registry.review import evidence
 from registry.review.evidence_files.check import BundleCheck
-from registry.services.audit import events, integrity
 from registry.services.operations import audit_archives
 
 

@@ -7,11 +7,11 @@ from contextvars import ContextVar
 from datetime import UTC, datetime
 from typing import Any
 
+from registry.audit import webhook_queue
 from registry.design import secret_text
 from registry.design.record.documents import to_canonical_bytes
 from registry.models import Event, Integration, Person, System
 from registry.models.audit import WITH_TOKEN
-from registry.services.audit import webhook_queue
 from registry.support import origin
 
 REGISTRY = "registry"

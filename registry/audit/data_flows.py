@@ -9,16 +9,15 @@ from django.db.models import OuterRef, Q, QuerySet
 
 from registry.design.flows import FlowKind, trace_flow
 from registry.design.record.classification import PERSONAL, UNCLASSIFIED
-
-from .authoring.index import FLOW_COLUMNS, NEWEST_STATES, IndexedContract, IndexedEvent
-from .authoring.integrations import Integration
-from .authoring.revisions import Revision
-from .authoring.stages import is_unsigned_version, runs_unsigned
-from .catalog import System
-from .live_periods import LivePeriod
-from .releases.versions import SignedVersion, load_versions
-from .review.reviews import Role, SignOff
-from .sql import ExistsForRow
+from registry.models.authoring.index import FLOW_COLUMNS, NEWEST_STATES, IndexedContract, IndexedEvent
+from registry.models.authoring.integrations import Integration
+from registry.models.authoring.revisions import Revision
+from registry.models.authoring.stages import is_unsigned_version, runs_unsigned
+from registry.models.catalog import System
+from registry.models.live_periods import LivePeriod
+from registry.models.releases.versions import SignedVersion, load_versions
+from registry.models.review.reviews import Role, SignOff
+from registry.models.sql import ExistsForRow
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "review_due_on", "confirmed_at", "in_force"),

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from registry.access import withholding
+from registry.audit.events import compute_event_hash
 from registry.models import ChainCheckpoint, ChainHead, Event
-from registry.services.audit.events import compute_event_hash
 from registry.support import signing, streaming
 
 

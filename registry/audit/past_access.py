@@ -9,10 +9,10 @@ from django.contrib.auth.models import Group
 from django.db.models import Q
 from django.utils import timezone
 
+from registry.audit import events, person_changes
+from registry.audit.person_changes import Account
 from registry.models import ChainCheckpoint, Event, Person, Token
 from registry.models.accounts.people import AUDIT, filter_by_grant, keep_effective
-from registry.services.audit import events, person_changes
-from registry.services.audit.person_changes import Account
 
 RIGHTS = {
     "override_settings": "Override settings",

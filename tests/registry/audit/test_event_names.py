@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import registry
-from registry.services.audit import event_names, webhook_queue
+from registry.audit import event_names, webhook_queue
 
 HOME = Path(registry.__file__).parent
 DEAD_LETTERS = HOME / "dead_letters"

@@ -8,9 +8,9 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
+from registry.audit import chat_messages, event_names
 from registry.models import Delivery, Event, IndexedParty, Integration, Webhook
 from registry.models.audit import WITH_TOKEN
-from registry.services.audit import chat_messages, event_names
 from registry.services.background import queues
 
 TASK = "registry.tasks.deliver_webhooks"

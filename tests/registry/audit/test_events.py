@@ -7,9 +7,9 @@ from collections.abc import Callable
 import pytest
 from django.core.management import CommandError, call_command
 
+from registry.audit import events, integrity
 from registry.authoring import integrations
 from registry.models import ChainHead, Event, Integration, Person
-from registry.services.audit import events, integrity
 from registry.support import origin
 
 pytestmark = pytest.mark.quick

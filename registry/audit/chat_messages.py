@@ -8,8 +8,8 @@ from typing import Any
 from django.conf import settings
 from django.utils.text import Truncator
 
+from registry.audit import event_names
 from registry.models import Event, Integration
-from registry.services.audit import event_names
 from registry.support.page_paths import build_checks_path, build_path
 
 MAX_NOTE_LENGTH = 400

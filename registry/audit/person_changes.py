@@ -9,8 +9,8 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import OuterRef, QuerySet
 
 from registry.access import scoping
+from registry.audit import events
 from registry.models import Membership, Person
-from registry.services.audit import events
 
 Account = dict[str, Any]
 COLUMNS = ("username", "email", "is_active", "is_external", "is_staff", "is_superuser")
