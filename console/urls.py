@@ -21,7 +21,7 @@ from console.accounts import (
     superuser_pages,
 )
 from console.accounts import invitations as account_invitations
-from console.audit import data_flows, export, log, withholdings
+from console.audit import data_flows, export, log
 from console.authoring import (
     attachments,
     corrections,
@@ -107,6 +107,7 @@ from console.review import (
 )
 from console.set_up import alerts as alert_set_up
 from console.set_up import connect, connections, organisation, reviews, sdk_downloads
+from console.withholding import withholdings
 from registry.design.record.base import SLUG_PATTERN
 
 

@@ -11,7 +11,7 @@ from django.http.response import HttpResponseBase
 from django.template.loader import render_to_string
 from rest_framework.permissions import SAFE_METHODS
 
-from console.audit.withholdings import list_opened_numbers
+from console.withholding.withholdings import list_opened_numbers
 from registry.access import withholding
 from registry.design.withheld_text import MARKER, WithheldText
 from registry.models import Person
@@ -96,5 +96,5 @@ def _explain_markers(response: HttpResponse, texts: list[WithheldText]) -> None:
     markers = " ".join(withheld.marker for withheld in marked_texts[:MAX_IN_HEADER])
     response["Registry-Withheld"] = anyascii(markers)
     if response["Content-Type"].startswith("text/html"):
-        notice = render_to_string("console/audit/withheld_notice.html", {"texts": marked_texts})
+        notice = render_to_string("console/withholding/withheld_notice.html", {"texts": marked_texts})
         response.content = answer.replace(NOTICE_SLOT, notice, 1).encode(errors="surrogateescape")

@@ -37,7 +37,7 @@ settings.AUTHENTICATION_BACKENDS = ["django.contrib.auth.backends.ModelBackend"]
 WITHHOLD = f"""
 from registry.models import Integration, Person
 from registry.review import threads
-from registry.services.withholding import acts
+from registry.withholding import acts
 ivy = Person.objects.get(username="ivy")
 revision = Integration.objects.filter(current__state="in_review").order_by("slug")[0].current
 for number in range({TEXT_COUNT}):

@@ -36,8 +36,8 @@ from registry.releases.plans.notes import describe_missing_url, list_notes
 from registry.releases.plans.plan import Plan
 from registry.releases.plans.risks import list_missing_urls
 from registry.releases.plans.state import Action, RolloutOptions, Step
-from registry.services.withholding import guards
 from registry.support.errors import DomainError, Invalid
+from registry.withholding import guards
 
 ROLLOUT_FIELDS = (
     ("percent", "Share of instances, in percent", "Rounded up to whole instances."),

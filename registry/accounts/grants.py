@@ -16,9 +16,9 @@ from registry.design.record.findings import Problem
 from registry.models import Person
 from registry.services import locks
 from registry.services.validation import clean_line
-from registry.services.withholding import guards
 from registry.signing import obstacles
 from registry.support.errors import Invalid
+from registry.withholding import guards
 
 ADMIN_PERMISSIONS = ("view_event", "view_outboxmessage", "view_release", "view_chainhead")
 

@@ -8,8 +8,8 @@ from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person
 from registry.services import locks
-from registry.services.withholding import guards
 from registry.support.errors import Invalid
+from registry.withholding import guards
 
 
 @transaction.atomic

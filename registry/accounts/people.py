@@ -19,9 +19,9 @@ from registry.models import Membership, Person, Team
 from registry.notifications import notices, review_notices
 from registry.services import locks
 from registry.services.validation import Validator, clean_line
-from registry.services.withholding import guards
 from registry.signing import obstacles
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.withholding import guards
 
 ADMINISTRATORS = "administrators"
 AUDITORS = "auditors"

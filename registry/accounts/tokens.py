@@ -14,7 +14,7 @@ from registry.access.token_pauses import compute_pause_time
 from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Environment, Person, System, Token
-from registry.models.withholdings import select_withholding_state
+from registry.models.withholding import select_withholding_state
 from registry.services.validation import Validator
 from registry.support import released_api
 from registry.support.errors import Conflict, Invalid, NotAllowed

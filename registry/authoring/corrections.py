@@ -11,9 +11,9 @@ from registry.models import Comment, Description, Integration, Notice, Observati
 from registry.notifications import draft_notices
 from registry.services import locks
 from registry.services.validation import clean_line
-from registry.services.withholding import guards
 from registry.support.errors import Conflict
 from registry.support.page_paths import build_path
+from registry.withholding import guards
 
 
 @transaction.atomic

@@ -10,8 +10,8 @@ from registry.audit import events
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
 from registry.models import HouseRule, Person
-from registry.services.withholding import guards
 from registry.support.errors import Conflict, Invalid
+from registry.withholding import guards
 
 MAX_ID_LENGTH = 50
 

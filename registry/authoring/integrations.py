@@ -16,8 +16,8 @@ from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Revision
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import Invalid
+from registry.withholding import guards
 
 RESERVED = frozenset({"new", "stream", events.REGISTRY})
 """Slugs that are used in URLs, or as the name of an audit chain."""

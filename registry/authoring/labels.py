@@ -13,8 +13,8 @@ from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Tag, Tagging
 from registry.models.authoring import stages
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import Invalid
+from registry.withholding import guards
 
 MAX_AT_ONCE = 5_000
 MAX_TAGS = 20

@@ -28,8 +28,8 @@ from registry.models import Contribution, DraftAside, DraftEdit, Event, Integrat
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import Conflict, Invalid, Stale
+from registry.withholding import guards
 
 MAX_LOGGED_CHANGES = 50
 MAX_LOGGED_VALUE_LENGTH = 200

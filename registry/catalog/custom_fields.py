@@ -13,8 +13,8 @@ from registry.design import custom_values
 from registry.models import CustomField, Integration, Person, System
 from registry.models.sql import Sql
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import Conflict
+from registry.withholding import guards
 
 MAX_FIELDS = 40
 MAX_CHOICES = 200

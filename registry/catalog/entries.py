@@ -37,9 +37,9 @@ from registry.models.monitoring import measurements
 from registry.notifications import review_notices
 from registry.services import locks, search_entries, system_index
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.signing import obstacles
 from registry.support.errors import NotAllowed
+from registry.withholding import guards
 
 SecondPerson = Environment.SecondPerson
 

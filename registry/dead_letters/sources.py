@@ -28,9 +28,9 @@ from registry.models import Broker, DeadLetterSource, IndexedParty, Integration,
 from registry.models.dead_letters.sources import CONVENTIONS, DEFAULT_RETENTION_DAYS
 from registry.services import locks
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support import sealing
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.withholding import guards
 
 ROUTING_SETTINGS = ("origin_aliases", "partitioner")
 Mode = DeadLetterSource.Mode

@@ -24,9 +24,9 @@ from registry.notifications import integration_notices
 from registry.outgoing import outgoing_http
 from registry.services import locks
 from registry.services.validation import Validator, truncate
-from registry.services.withholding import guards
 from registry.support import sealing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
+from registry.withholding import guards
 
 log = logging.getLogger(__name__)
 Outcome = FollowedSource.Outcome

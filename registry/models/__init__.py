@@ -81,4 +81,4 @@ from .review.obstacles import ReviewCheck
 from .review.reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES, TEAM_ROLES, Review, Role, SignOff
 from .review.threads import Comment, CommentVersion, PendingComment, Thread, ViewedSection, Visit
 from .review.versions import Version, find_version, to_version
-from .withholdings import Withholding
+from .withholding import Withholding

@@ -36,8 +36,8 @@ from registry.monitoring import check_credentials
 from registry.releases import checked_versions
 from registry.services import locks
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import Conflict
+from registry.withholding import guards
 
 DAY = timedelta(days=1)
 MONTH = timedelta(days=30)

@@ -20,9 +20,9 @@ from registry.notifications import deliveries
 from registry.outgoing import outgoing_http
 from registry.services.background import back_off
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher
+from registry.withholding import guards
 
 OVERLAP = timedelta(days=1)
 HIDDEN = "…"

@@ -15,7 +15,7 @@ from registry.releases.plans.loading import load_plan, load_state, make_plans
 from registry.releases.plans.state import Action, Step
 from registry.services import locks
 from registry.services.validation import clean_remark
-from registry.services.withholding import guards
+from registry.withholding import guards
 
 
 @transaction.atomic

@@ -28,10 +28,10 @@ from registry.releases.plans.state import Action, Canaries, RolloutOptions, Stat
 from registry.releases.safeguard import CRITICAL, was_failing_before
 from registry.services import locks
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
-from registry.services.withholding import guards
 from registry.support.errors import Conflict, DomainError
 from registry.telemetry.canaries import find_objection
 from registry.telemetry.instrumentation import LABELS
+from registry.withholding import guards
 
 RANGES = {"percent": (1, 50), "minutes": (2, 1_440), "tolerance_percent": (0, 50)}
 OBSERVED_WITHIN = timedelta(minutes=3)

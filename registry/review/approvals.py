@@ -14,7 +14,7 @@ from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, Person, Role, System, Team
 from registry.services.validation import Validator, truncate
-from registry.services.withholding import guards
+from registry.withholding import guards
 
 MAX_SIGNATURES = 5
 

@@ -37,10 +37,10 @@ from registry.releases.plans.plan import StalePlan
 from registry.review import deprecations, grouping, pending, submitting, threads, traffic
 from registry.services import locks
 from registry.services.validation import clean_text
-from registry.services.withholding import guards
 from registry.signing import obstacles, requirements
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
+from registry.withholding import guards
 
 MAX_PATHS_SEEN = 500
 RESTARTED_FIELDS = (

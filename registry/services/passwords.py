@@ -3,7 +3,7 @@
 from django.contrib.auth.backends import ModelBackend
 
 from registry.models import Person
-from registry.models.withholdings import select_withholding_state
+from registry.models.withholding import select_withholding_state
 
 
 class CountedSignIn(ModelBackend):

@@ -19,8 +19,8 @@ from registry.monitoring.server_access import Access
 from registry.notifications import webhooks
 from registry.review import approvals
 from registry.services.set_up import organisation
-from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.withholding import acts
 from tests.change_sets.sample_changes import FEW_RETRIES
 from tests.sheets import plan_sheet
 

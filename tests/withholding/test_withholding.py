@@ -25,8 +25,8 @@ from registry.models import ChangeSet, Environment, Event, Integration, OutboxMe
 from registry.notifications import outbox
 from registry.review import submitting, threads
 from registry.review.evidence_files import check
-from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.withholding import acts
 from tests import sample_data, states
 from tests.access import company
 from tests.console.browsing import form, sign_in, text

@@ -14,7 +14,7 @@ from django.db import connection
 
 from registry.design.withheld_text import WithheldText
 from registry.models import Person, Token, Withholding, sql
-from registry.models.withholdings import STATE_SQL
+from registry.models.withholding import STATE_SQL
 
 from .columns import ZIP_SIGNATURE, mask_column
 from .tables import load_editable_ids

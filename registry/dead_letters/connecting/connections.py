@@ -47,8 +47,8 @@ from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_http
 from registry.services.background import back_off
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support.errors import locate_error
+from registry.withholding import guards
 
 log = logging.getLogger(__name__)
 

@@ -12,7 +12,7 @@ from registry.models import Alertmanager, Environment, Person
 from registry.monitoring.server_access import Access, clean_access, set_secret
 from registry.services.background import back_off, queues
 from registry.services.validation import Validator
-from registry.services.withholding import guards
+from registry.withholding import guards
 
 
 @transaction.atomic

@@ -9,7 +9,7 @@ from registry.audit import events
 from registry.models import NameRule, Observation, Person, System
 from registry.models.monitoring.telemetry import MAX_NAME_LENGTH
 from registry.services.validation import Validator
-from registry.services.withholding import guards
+from registry.withholding import guards
 
 
 @transaction.atomic

@@ -19,8 +19,8 @@ from registry.models import (
 from registry.monitoring.server_access import Access, clean_access, set_secret
 from registry.services.background import back_off, queues
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.telemetry.instrumentation import LABEL_FILTER, WINDOW_VARIABLE
+from registry.withholding import guards
 
 WEEK_MINUTES = 7 * 24 * 60
 SILENCE_CHOICES = {

@@ -16,9 +16,9 @@ from registry.design.record.overview import Criticality
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode
 from registry.services import locks
 from registry.services.validation import Validator
-from registry.services.withholding import guards
 from registry.support import names
 from registry.support.errors import Conflict, Invalid
+from registry.withholding import guards
 
 FIRST_USERNAME = "admin"
 FIRST_ROLES = frozenset({"lead-architects", "approvers", "on-call"})

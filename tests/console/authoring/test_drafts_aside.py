@@ -27,8 +27,8 @@ from registry.models import (
 )
 from registry.notifications import review_links
 from registry.review import pending, reviews, submitting, threads
-from registry.services.withholding import acts
 from registry.support.errors import Conflict, NotAllowed
+from registry.withholding import acts
 from tests.console.browsing import form, sign_in, text
 
 BASE = "/integrations/orders-to-payments/"

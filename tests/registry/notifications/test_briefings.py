@@ -4,8 +4,8 @@ import pytest
 
 from registry.models import Notice, Revision
 from registry.review import comment_versions, pending, reviews, threads
-from registry.services.withholding import acts
 from registry.support.errors import Invalid
+from registry.withholding import acts
 from tests.change_sets import steps
 from tests.console.browsing import sign_in
 from tests.drafts import save_section

@@ -22,8 +22,8 @@ from registry.notifications import deliveries, webhooks
 from registry.review import reviews
 from registry.services.background import back_off
 from registry.services.operations import delivery_problems
-from registry.services.withholding import acts
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.withholding import acts
 from tests import background, states
 from tests.console.browsing import edit
 

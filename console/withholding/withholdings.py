@@ -19,11 +19,11 @@ from console.requests import PageRequest
 from registry.access import permissions, withholding
 from registry.design.withheld_text import WithheldText
 from registry.models import Person, Withholding, paginate
-from registry.services.withholding import acts, places
+from registry.withholding import acts, places
 
 OPEN_SECONDS = 15 * 60
 _OPEN_UNTIL = "originals_open_until"
-_PREVIEW = "console/audit/withhold.html"
+_PREVIEW = "console/withholding/withhold.html"
 
 
 class SearchForm(forms.Form):
@@ -53,7 +53,7 @@ def list_withholdings(request: PageRequest) -> HttpResponse:
     context = {"page": page, "may_withhold": permissions.may_manage_catalog(by)}
     if page.rows and context["may_withhold"]:
         context["editable_places"] = places.list_editable_places(withholding.list_texts())
-    return render(request, "console/audit/withholdings.html", context)
+    return render(request, "console/withholding/withholdings.html", context)
 
 
 def search(request: PageRequest) -> HttpResponse:
@@ -103,7 +103,7 @@ def show(request: PageRequest, key: int) -> HttpResponse:
     }
     if key in list_opened_numbers(request):
         context |= {"text": row.text, "occurrences": places.search(WithheldText(row.text))}
-    return render(request, "console/audit/withholding.html", context)
+    return render(request, "console/withholding/withholding.html", context)
 
 
 def show_again(request: PageRequest, key: int) -> HttpResponse:

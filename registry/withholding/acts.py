@@ -11,8 +11,8 @@ from registry.models import Person, SearchEntry, SearchWord, Withholding
 from registry.search import words
 from registry.services import search_entries
 from registry.services.validation import Validator, clean_remark
-from registry.services.withholding import places
 from registry.support.errors import Conflict
+from registry.withholding import places
 
 MIN_CHARACTERS = 5
 MAX_TEXT_LENGTH = 5_000

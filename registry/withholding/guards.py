@@ -10,9 +10,9 @@ from registry.design.record import DesignRecord, pointers
 from registry.design.record.findings import Problem
 from registry.design.withheld_text import MARKER
 from registry.models import Review, Revision
-from registry.services.withholding import places
 from registry.support import advice
 from registry.support.errors import Conflict, Invalid
+from registry.withholding import places
 
 RELEASE_WARNING = "This version contains withheld text. Services receive their settings with the original text."
 
