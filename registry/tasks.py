@@ -14,6 +14,7 @@ from django.db import OperationalError, connection
 
 from registry.accounts import delegations
 from registry.authoring import attachments, lifecycle, rechecks, review_dates, surveys, uploads
+from registry.background import back_off, heartbeats, queues, turns
 from registry.change_sets import previews, runs
 from registry.dead_letters import causes, design_sync, ledger, reasons
 from registry.dead_letters.collection import collecting, earlier_messages, refreshing, schema_fetching
@@ -33,7 +34,6 @@ from registry.monitoring.promises import storing
 from registry.notifications import deliveries, outbox, redrive_notices, token_expiry
 from registry.releases import instances, overrides, rollouts, schedules
 from registry.review import reminders
-from registry.services.background import back_off, heartbeats, queues, turns
 from registry.services.operations import clean_up
 from registry.signing import obstacles
 

@@ -6,7 +6,7 @@ import os
 from celery import Celery
 from celery.signals import worker_before_create_process, worker_init, worker_process_init
 
-from registry.services.background import queues
+from registry.background import queues
 from server import tracing
 from server.worker_steps import Heartbeat, Reserve, StandIns
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from celery import beat
 
-from registry.services.background import heartbeats, queues
+from registry.background import heartbeats, queues
 
 FIRST_RUN_WITHIN_S = 300
 """An hourly task would otherwise never run in a process that is restarted more often."""

@@ -7,7 +7,7 @@ from typing import Any
 from celery import bootsteps
 from celery.worker import state
 
-from registry.services.background import heartbeats, queues
+from registry.background import heartbeats, queues
 
 WAITING_AFTER_S = 0.5
 """A task that calls another server is taken to be waiting for it after this time."""

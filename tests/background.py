@@ -3,6 +3,7 @@
 import pytest
 from django.conf import settings
 
+from registry.background import heartbeats
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import connections, consumer_lag, depths
 from registry.dead_letters.redrives import sending
@@ -11,7 +12,6 @@ from registry.importing import runs
 from registry.models import ImportRun
 from registry.monitoring import pact_broker
 from registry.notifications import deliveries
-from registry.services.background import heartbeats
 from tests import states
 
 HEARTBEATS = [heartbeats.TASKS, heartbeats.BEAT, *map(heartbeats.name_queue, settings.CELERY_TASK_QUEUES)]

@@ -12,8 +12,8 @@ from django.db import connection
 from django.test import TransactionTestCase
 from pytest_django import DjangoDbBlocker
 
+from registry.background import heartbeats
 from registry.models import Integration, Membership, Person, Review, Revision
-from registry.services.background import heartbeats
 from tests import database, sample_data, states
 from tests.background import empty_cache as empty_cache
 from tests.file_host import file_host as file_host

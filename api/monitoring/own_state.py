@@ -7,7 +7,7 @@ from django.utils import timezone
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-from registry.services.background import heartbeats, queues
+from registry.background import heartbeats, queues
 from registry.services.operations import backups
 
 

@@ -18,10 +18,10 @@ from redis.retry import Retry
 from console.authoring.drafts import load_draft
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.background.heartbeats import valkey_log
 from registry.design.record import SECTIONS
 from registry.document.chapters import CHAPTER_OF_SECTION
 from registry.models import Integration, Person, Revision
-from registry.services.background.heartbeats import valkey_log
 
 YAML = "yaml"
 EXPIRY_SECONDS = 30

@@ -9,9 +9,9 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.audit import chat_messages, event_names
+from registry.background import queues
 from registry.models import Delivery, Event, IndexedParty, Integration, Webhook
 from registry.models.audit import WITH_TOKEN
-from registry.services.background import queues
 
 TASK = "registry.tasks.deliver_webhooks"
 SOURCE = "/registry"

@@ -12,12 +12,12 @@ from django.db import InterfaceError, OperationalError, transaction
 from django.utils import timezone
 
 from registry.access import scoping
+from registry.background import acting, queues
 from registry.change_sets import drafts, steps
 from registry.design.change_sets.edits import DoesNotFit
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, ChangeSetStep, Person
 from registry.notifications import change_set_notices
 from registry.review import grouping
-from registry.services.background import acting, queues
 from registry.support import origin
 from registry.support.errors import DomainError, Invalid
 

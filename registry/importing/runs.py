@@ -17,11 +17,11 @@ from django.db import InterfaceError, OperationalError, transaction
 from django.utils import timezone
 
 from registry.authoring import uploads
+from registry.background import acting, queues
 from registry.design.record.findings import Problem
 from registry.importers.sheets.editors import Editor
 from registry.importing import document_batches, document_drafts, sheet_imports, sheet_runs
 from registry.models import ImportRun, Person, Upload, sql
-from registry.services.background import acting, queues
 from registry.support import origin
 from registry.support.errors import DomainError, Invalid
 

@@ -12,6 +12,7 @@ from urllib.parse import urlencode, urlsplit
 from django.conf import settings
 from django.db.models import QuerySet
 
+from registry.background import back_off
 from registry.exporting.pact import PactFile, build_pacts
 from registry.models import Integration, ScenarioResult, System, Version, to_version
 from registry.models.live_periods import is_live
@@ -20,7 +21,6 @@ from registry.monitoring.scenario_results import ReportedResult
 from registry.outgoing import outgoing_http
 from registry.releases import pact_status
 from registry.releases.effective_results import hash_tests, load_version_results
-from registry.services.background import back_off
 from registry.support.errors import DomainError
 
 log = logging.getLogger(__name__)

@@ -14,10 +14,10 @@ from cryptography.fernet import InvalidToken
 from django.conf import settings
 from pydantic_core import from_json
 
+from registry.background import back_off
 from registry.models import TelemetryServer
 from registry.models.monitoring.telemetry import ConnectedServer
 from registry.outgoing import outgoing_http, outgoing_routes
-from registry.services.background import back_off
 from registry.support import sealing, tls
 from registry.telemetry.readings import Series
 

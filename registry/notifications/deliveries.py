@@ -16,11 +16,11 @@ from django.utils import timezone
 
 from registry.access import withholding
 from registry.audit import events, webhook_queue
+from registry.background import delivery_loop
+from registry.background.delivery_loop import Attempt, Outcome
 from registry.models import Delivery, DeliveryAttempt, Webhook
 from registry.notifications import administration_notices
 from registry.outgoing import outgoing_http
-from registry.services.background import delivery_loop
-from registry.services.background.delivery_loop import Attempt, Outcome
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher
 

@@ -21,11 +21,11 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.access import withholding
+from registry.background import delivery_loop, queues
+from registry.background.delivery_loop import Attempt, Outcome
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
 from registry.notifications import mail_batches, recipients
-from registry.services.background import delivery_loop, queues
-from registry.services.background.delivery_loop import Attempt, Outcome
 from registry.support import sealing
 
 TASK = "registry.tasks.deliver_outbox"

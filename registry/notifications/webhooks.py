@@ -15,10 +15,10 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.audit import events, webhook_queue
 from registry.audit.webhook_queue import KINDS
+from registry.background import back_off
 from registry.models import Delivery, Person, Team, Webhook
 from registry.notifications import deliveries
 from registry.outgoing import outgoing_http
-from registry.services.background import back_off
 from registry.services.validation import Validator
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher

@@ -6,10 +6,10 @@ import pytest
 from django.utils import timezone
 
 from registry.accounts import tokens
+from registry.background import acting
 from registry.models import ChangeSetRun, ChangeSetStep, Environment, Person, Release, Review, SignOff
 from registry.releases import instances, rollouts
 from registry.releases.plans.state import RolloutOptions
-from registry.services.background import acting
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import reword
 from tests.change_sets.steps import list_boxes, open_page, post, send_preview, start

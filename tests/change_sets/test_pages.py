@@ -4,6 +4,7 @@ import pytest
 from model_bakery.utils import seq
 
 from registry.authoring import revisions
+from registry.background import acting
 from registry.catalog import entries
 from registry.change_sets import starting
 from registry.models import (
@@ -20,7 +21,6 @@ from registry.models import (
 )
 from registry.releases import overrides
 from registry.review import reviews
-from registry.services.background import acting
 from registry.signing import obstacles
 from tests import sample_data
 from tests.change_sets import steps

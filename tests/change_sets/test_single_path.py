@@ -12,10 +12,10 @@ from django.db import transaction
 from model_bakery import baker
 
 from registry.access import permissions
+from registry.background import acting
 from registry.models import ApprovalRule, Environment, HouseRule, Integration, Release, Review, SignOff
 from registry.releases import overrides, releases
 from registry.review import reviews
-from registry.services.background import acting
 from registry.support.errors import DomainError
 from tests import sample_data
 from tests.change_sets import steps

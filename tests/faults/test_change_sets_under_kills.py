@@ -8,8 +8,8 @@ import sys
 
 import pytest
 
+from registry.background import acting
 from registry.models import ChangeSetRun, ChangeSetStep, Event, Integration, Notice, SignOff
-from registry.services.background import acting
 from tests.change_sets import steps
 from tests.database import owner_url
 

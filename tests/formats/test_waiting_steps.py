@@ -5,9 +5,9 @@ from importlib import import_module
 
 import pytest
 
+from registry.background import acting
 from registry.change_sets import moving, runs
 from registry.releases import releases
-from registry.services.background import acting
 from tests import database
 from tests.registry.change_sets.samples import production as production
 from tests.registry.change_sets.samples import staged as staged

@@ -10,7 +10,7 @@ import redis
 from celery import Celery
 from kombu.exceptions import OperationalError
 
-from registry.services.background import heartbeats, queues
+from registry.background import heartbeats, queues
 from server.launching.embedded import find_valkey_server
 from server.launching.ports import find_free_port
 from server.launching.processes import spawn, stop

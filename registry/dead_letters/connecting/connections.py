@@ -19,6 +19,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
+from registry.background import back_off
 from registry.dead_letters import brokers
 from registry.dead_letters.brokers import (
     BROKERS,
@@ -45,7 +46,6 @@ from registry.dead_letters.connecting.broker_logins import AWS_PREFIX
 from registry.dead_letters.connecting.broker_networks import BlockedConnectionError
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_http
-from registry.services.background import back_off
 from registry.services.validation import Validator
 from registry.support.errors import locate_error
 from registry.withholding import guards

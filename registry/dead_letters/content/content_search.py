@@ -14,6 +14,7 @@ from django.db.models.expressions import RawSQL
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.background import queues
 from registry.dead_letters import retention
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.content import payloads
@@ -23,7 +24,6 @@ from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.content.term_matching import GRAMMAR, TermMatcher
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
-from registry.services.background import queues
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.sealing import DecryptionError, SourceCipher
 

@@ -12,6 +12,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events, letter_reasons
+from registry.background import queues
 from registry.dead_letters import destinations, ledger, reasons
 from registry.dead_letters.redrives import holds, results, stored_selectors, targets
 from registry.dead_letters.redrives.holds import Hold
@@ -23,7 +24,6 @@ from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, R
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.notifications import redrive_notices
 from registry.services import locks
-from registry.services.background import queues
 from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.shortening import shorten

@@ -8,9 +8,9 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
+from registry.background import back_off, queues
 from registry.models import Alertmanager, Environment, Person
 from registry.monitoring.server_access import Access, clean_access, set_secret
-from registry.services.background import back_off, queues
 from registry.services.validation import Validator
 from registry.withholding import guards
 

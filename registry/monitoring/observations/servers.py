@@ -7,6 +7,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
+from registry.background import back_off, queues
 from registry.models import (
     Environment,
     LeftOutCalls,
@@ -17,7 +18,6 @@ from registry.models import (
     TelemetryServer,
 )
 from registry.monitoring.server_access import Access, clean_access, set_secret
-from registry.services.background import back_off, queues
 from registry.services.validation import Validator
 from registry.telemetry.instrumentation import LABEL_FILTER, WINDOW_VARIABLE
 from registry.withholding import guards

@@ -12,7 +12,7 @@ from django.db import DatabaseError, connection
 from django.http.request import split_domain_port, validate_host
 from django.utils import timezone
 
-from registry.services.background import heartbeats, queues
+from registry.background import heartbeats, queues
 from registry.services.operations import backups, delivery_problems, postgres_clients, server_probes
 from registry.support.ages import format_age
 

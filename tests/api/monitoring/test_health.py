@@ -8,7 +8,7 @@ from django.core.cache import cache
 from django.db import connection
 from django.test import Client
 
-from registry.services.background import heartbeats
+from registry.background import heartbeats
 from registry.services.operations import server_probes
 from tests import background
 from tests.queries import QueryLimit

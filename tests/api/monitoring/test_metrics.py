@@ -16,9 +16,9 @@ from django.test import Client
 from django.utils import timezone
 
 from registry import tasks
+from registry.background import heartbeats
 from registry.dead_letters import ledger
 from registry.models import DeadLetterSource, Environment, Integration, LedgerReading, Person, Review
-from registry.services.background import heartbeats
 from tests import letters
 from tests.api.checked import CheckedClient
 from tests.api.conftest import TokenFactory, make_token_client

@@ -6,12 +6,12 @@ import pytest
 from bs4 import BeautifulSoup
 
 from registry.authoring import integrations
+from registry.background import acting
 from registry.catalog import entries
 from registry.design.writing.essentials import Essentials
 from registry.importers.reading import archives
 from registry.importing import document_batches, document_drafts, runs
 from registry.models import Integration, Organisation, Review, SignOff, System, Team, Upload
-from registry.services.background import acting
 from registry.support.errors import NotAllowed
 from tests.background import finish_imports
 from tests.change_sets import steps

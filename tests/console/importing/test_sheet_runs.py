@@ -7,8 +7,8 @@ import pytest
 from django.db import connection
 
 from registry import tasks
+from registry.background.acting import MAX_IN_REQUEST
 from registry.models import Integration, System
-from registry.services.background.acting import MAX_IN_REQUEST
 from tests.console.browsing import form, sign_in, text
 from tests.console.importing.sheet_previews import upload
 from tests.sheets import save_sheet

@@ -17,6 +17,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.audit import events
+from registry.background import heartbeats, queues
 from registry.dead_letters.redrives import jobs
 from registry.models import (
     DeadLetterSource,
@@ -30,7 +31,6 @@ from registry.models import (
 )
 from registry.notifications import outbox
 from registry.releases import pact_status
-from registry.services.background import heartbeats, queues
 from registry.support import sealing
 from server.launching.processes import spawn, stop
 from server.supervise import PROCESSES

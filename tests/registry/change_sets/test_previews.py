@@ -5,11 +5,11 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.background import acting
 from registry.catalog import entries
 from registry.change_sets import previews
 from registry.design.change_sets.edits import ASKED
 from registry.models import ChangeSet
-from registry.services.background import acting
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data
 from tests.change_sets import steps

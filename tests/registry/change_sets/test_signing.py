@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 from registry.authoring import attachments, revisions
+from registry.background import acting
 from registry.catalog import entries
 from registry.change_sets import previews, proposing, reading, runs, signing
 from registry.models import Membership, Review, SignOff
 from registry.review import grouping
-from registry.services.background import acting
 from registry.support.errors import Conflict, NotAllowed
 from tests.change_sets import steps
 from tests.registry.change_sets.actions import submit

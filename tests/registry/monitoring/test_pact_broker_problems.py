@@ -6,8 +6,8 @@ from ipaddress import ip_network
 
 import pytest
 
+from registry.background import back_off
 from registry.releases import pact_status
-from registry.services.background import back_off
 from tests import background, sample_data
 
 

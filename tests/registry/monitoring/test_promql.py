@@ -7,9 +7,9 @@ import time
 import pytest
 from cryptography.fernet import Fernet
 
+from registry.background import back_off
 from registry.monitoring import promql
 from registry.monitoring.observations import reading
-from registry.services.background import back_off
 from registry.telemetry.instrumentation import DISCOVERY
 from tests import telemetry
 from tests.telemetry import answer_with, run_canned_server

@@ -12,10 +12,10 @@ from django.core import mail
 from django.db import transaction
 from django.utils import timezone
 
+from registry.background import queues
 from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
 from registry.notifications import outbox
-from registry.services.background import queues
 from registry.tasks import prune_outbox
 
 LETTER = {"to": "ann@example.com", "subject": "Hello", "text": "Text"}

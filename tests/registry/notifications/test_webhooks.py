@@ -17,10 +17,10 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.audit import chat_messages, events, webhook_queue
+from registry.background import back_off
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
 from registry.notifications import deliveries, webhooks
 from registry.review import reviews
-from registry.services.background import back_off
 from registry.services.operations import delivery_problems
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from registry.withholding import acts

@@ -6,9 +6,9 @@ import pytest
 from django.core.cache import cache
 from django.utils import timezone
 
+from registry.background import heartbeats
 from registry.models import OutboxMessage
 from registry.notifications import outbox
-from registry.services.background import heartbeats
 from tests import background
 from tests.console.browsing import sign_in, text
 

@@ -6,9 +6,9 @@ import socket
 import pytest
 import redis
 
+from registry.background import back_off
 from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.connecting import connections, places, schema_registry
-from registry.services.background import back_off
 from tests.registry.dead_letters.brokers.worlds import generate_name
 
 QUEUES = "/api/queues/%2F?columns=name,type,messages"

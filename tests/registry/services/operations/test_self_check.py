@@ -9,7 +9,7 @@ from django.core.cache import cache
 from django.core.management import call_command
 from django.utils import timezone
 
-from registry.services.background import heartbeats
+from registry.background import heartbeats
 from registry.services.operations import backups, postgres_clients, self_check
 from tests import background
 from tests.background import HEARTBEATS

@@ -5,9 +5,9 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry.background import back_off
 from registry.models import OutboxMessage
 from registry.notifications import outbox
-from registry.services.background import back_off
 from registry.services.operations import delivery_problems
 from server.config.connection_urls import parse_mail_url
 from tests.faults.neighbours.servers import Server, answer_smtp

@@ -6,7 +6,7 @@ import redis
 from celery import Celery
 from django.conf import settings
 
-from registry.services.background import heartbeats
+from registry.background import heartbeats
 
 OWN = "celery"
 """Work that only needs PostgreSQL and Valkey. It also gets the tasks of queues that no worker reads."""

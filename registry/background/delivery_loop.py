@@ -10,7 +10,7 @@ from typing import Protocol
 from celery.exceptions import SoftTimeLimitExceeded
 from django.db import transaction
 
-from registry.services.background import back_off, queues
+from registry.background import back_off, queues
 from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)

@@ -5,9 +5,9 @@ import time
 
 import pytest
 
+from registry.background import back_off, turns
 from registry.dead_letters import brokers
 from registry.dead_letters.connecting import connections
-from registry.services.background import back_off, turns
 from tests import letters
 from tests.faults.neighbours.servers import Server
 
