@@ -43,8 +43,7 @@ from registry.models import (
     Tagging,
     Team,
 )
-from registry.search import pieces, words
-from registry.services import search_entries
+from registry.search import pieces, search_entries, words
 
 BATCH = 500
 START = datetime(2026, 1, 5, 9, tzinfo=UTC)

@@ -27,7 +27,7 @@ from registry.models import (
     Revision,
     System,
 )
-from registry.services import search_entries, system_index
+from registry.search import search_entries, system_index
 
 Rows = dict[type[models.Model], list[Any]]
 MAX_SEARCH_TEXT_LENGTH = 20_000

@@ -14,7 +14,7 @@ from registry.authoring.integrations import NewDraft
 from registry.authoring.uploads import Source
 from registry.catalog import entries
 from registry.models import Contribution, IndexedFinding, IndexedSystem, Integration, Person, Revision
-from registry.services import search_entries
+from registry.search import search_entries
 from registry.support.errors import Conflict
 
 

@@ -35,7 +35,8 @@ from registry.models import (
 )
 from registry.models.monitoring import measurements
 from registry.notifications import review_notices
-from registry.services import locks, search_entries, system_index
+from registry.search import search_entries, system_index
+from registry.services import locks
 from registry.services.validation import Validator
 from registry.signing import obstacles
 from registry.support.errors import NotAllowed

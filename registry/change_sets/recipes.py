@@ -12,7 +12,7 @@ from registry.design.record import documents, pointers
 from registry.design.record.base import Part
 from registry.design.record.system_names import SystemNames
 from registry.models import Revision
-from registry.services import system_index
+from registry.search import system_index
 
 EVERY_CONTRACT = "contracts[*]"
 

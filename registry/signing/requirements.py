@@ -33,7 +33,7 @@ from registry.models import (
     Tag,
 )
 from registry.releases.forecasts import forecast_approval
-from registry.services import system_index
+from registry.search import system_index
 
 SHORT_MINIMUMS = {Role.AUTHOR.value: 1, Role.APPROVER.value: 1}
 TAG_EVENTS = ("integration.tagged", "integration.untagged")

@@ -8,8 +8,7 @@ from registry.access import permissions, withholding
 from registry.audit import events
 from registry.design.withheld_text import WithheldText
 from registry.models import Person, SearchEntry, SearchWord, Withholding
-from registry.search import words
-from registry.services import search_entries
+from registry.search import search_entries, words
 from registry.services.validation import Validator, clean_remark
 from registry.support.errors import Conflict
 from registry.withholding import places

@@ -9,7 +9,7 @@ from registry.design.record.system_names import SystemNames
 from registry.design.record.topic_users import TopicTracer
 from registry.exporting.topology import render_topology_svg
 from registry.models import IndexedSystem, Person
-from registry.services import search_entries, system_index
+from registry.search import search_entries, system_index
 from tests.change_sets.steps import add_approved
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import load_revision, run_command, store

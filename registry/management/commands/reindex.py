@@ -7,7 +7,7 @@ from typing import Any
 from registry.design.quantities.plurals import format_count
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, SearchEntry, SearchWord, System, Team
-from registry.services import search_entries
+from registry.search import search_entries
 
 
 class Command(RegistryCommand):

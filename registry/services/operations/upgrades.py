@@ -3,7 +3,7 @@
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 
-from registry.services import search_entries, system_index
+from registry.search import search_entries, system_index
 from registry.services.operations import upgrade_notices, upgrade_schedules
 
 

@@ -8,7 +8,7 @@ from django.db.models.functions import Coalesce
 
 from registry.audit import events
 from registry.models import Handover, IndexedParty, Integration, Person, Team
-from registry.services import search_entries
+from registry.search import search_entries
 
 
 def hand_over(parties: QuerySet[IndexedParty], team: Team, *, by: Person) -> None:

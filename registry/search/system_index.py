@@ -9,7 +9,7 @@ from registry.design.needs import Involvement, list_involvements
 from registry.design.record import DesignRecord
 from registry.design.record.system_names import SystemNames, collect_spellings
 from registry.models import IndexedSystem, Integration, Revision, System
-from registry.services import search_entries
+from registry.search import search_entries
 from registry.support import streaming
 
 BATCH_SIZE = 200

@@ -10,7 +10,7 @@ from registry.authoring import revisions
 from registry.catalog import entries as catalogs
 from registry.design.record import documents
 from registry.models import Integration, Person, Revision, SearchEntry, SearchWord
-from registry.services import search_entries
+from registry.search import search_entries
 from tests import sample_data
 from tests.drafts import save_section
 from tests.queries import QueryLimit
