@@ -21,8 +21,8 @@ from server.progress import step
 lazy from registry.demo.access_file import write_access_file
 lazy from registry.demo.traffic import load_past_traffic
 lazy from registry.models import Organisation, Person
-lazy from registry.services.set_up import organisation
-lazy from registry.services.set_up.organisation import FIRST_USERNAME
+lazy from registry.set_up import organisation
+lazy from registry.set_up.organisation import FIRST_USERNAME
 
 
 def main() -> int:

@@ -17,7 +17,7 @@ from registry.access import permissions
 from registry.accounts import people
 from registry.models import Person
 from registry.models.reorganisations import select_unmerged_teams
-from registry.services.set_up import inviting
+from registry.set_up import inviting
 
 MAX_SUGGESTIONS = 500
 

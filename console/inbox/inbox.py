@@ -24,7 +24,7 @@ from registry.models import Notice
 from registry.models import inbox as queries
 from registry.notifications import review_links
 from registry.notifications.notices import mark_seen
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.page_paths import build_path, find_integration_slug
 from registry.support.shortening import shorten
 

@@ -9,7 +9,7 @@ from django.db.models import TextChoices
 from console.accounts.sign_in_forms import NewPasswordForm
 from registry.design.record.overview import Criticality
 from registry.models import Organisation, ReviewMode
-from registry.services.set_up.organisation import MAX_REVIEW_MONTHS
+from registry.set_up.organisation import MAX_REVIEW_MONTHS
 
 MODE_DESCRIPTIONS = {
     ReviewMode.ALONE: "An approver approves their own records. Each such version is marked as approved alone.",

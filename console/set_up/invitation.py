@@ -18,7 +18,7 @@ from console.set_up.organisation import set_up_with_first_account
 from registry.access import permissions
 from registry.accounts import links, passwords, people
 from registry.models import Person, SignIn
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import NotAllowed
 
 

@@ -31,7 +31,7 @@ from registry.models import (
     count_capped,
     paginate,
 )
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import Invalid
 
 MAX_COUNT = 1_000

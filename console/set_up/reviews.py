@@ -21,7 +21,7 @@ from console.set_up.forms import MODE_DESCRIPTIONS, ReviewModeForm, ReviewPeriod
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.signing import requirements
 
 

@@ -11,7 +11,7 @@ from registry.catalog import entries, removal
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, one_of
 from registry.models import Environment, Membership, Person, System, Team
 from registry.services.reorganising import systems
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 
 Usernames = Annotated[Names, Reference(Person, "person", "username")]
 

@@ -67,7 +67,6 @@ from .monitoring.traffic import (
 from .monitoring.version_calls import CallResult, VersionMinute
 from .notifications.notices import Delivery, DeliveryAttempt, InboxWatch, Notice, Nudge, Webhook
 from .notifications.outbox import OutboxMessage
-from .organisation import Organisation, ReviewMode
 from .pages import Page, count_capped, paginate, paginate_search, paginate_values
 from .releases.instances import Instance, InstanceReport, SharedLimit
 from .releases.overrides import Override
@@ -81,4 +80,5 @@ from .review.obstacles import ReviewCheck
 from .review.reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES, TEAM_ROLES, Review, Role, SignOff
 from .review.threads import Comment, CommentVersion, PendingComment, Thread, ViewedSection, Visit
 from .review.versions import Version, find_version, to_version
+from .set_up import Organisation, ReviewMode
 from .withholding import Withholding

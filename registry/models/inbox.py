@@ -14,7 +14,6 @@ from .authoring.stages import Stage
 from .change_sets import ChangeSet
 from .dead_letters.sources import DeadLetterSource
 from .notifications.notices import Notice
-from .organisation import Organisation, ReviewMode
 from .releases.promotions import PendingPromotion
 from .releases.releases import Release
 from .releases.schedules import ScheduledRelease
@@ -22,6 +21,7 @@ from .reorganisations import Reorganisation
 from .review.obstacles import ReviewCheck
 from .review.reviews import Review, SignOff
 from .review.threads import Thread, Visit
+from .set_up import Organisation, ReviewMode
 from .sql import Sql, build_condition
 
 _OF_INTEGRATION = {"name": F("integration__name"), "slug": F("integration__slug")}

@@ -7,7 +7,7 @@ import yaml
 
 from registry.authoring import integrations
 from registry.catalog import entries
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.change_sets.steps import submit_alone
 

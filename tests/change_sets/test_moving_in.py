@@ -4,7 +4,7 @@ import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.models import Integration, SignOff
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.change_sets import steps
 from tests.console.browsing import form, text

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Integration, System
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import shapes, telemetry
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True), pytest.mark.long("browser")]

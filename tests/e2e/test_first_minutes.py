@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests.console.accounts.steps import get_mailed_link
 from tests.e2e.conftest import PROJECT, WatchedContext
 from tests.e2e.writing import Author

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.models import Integration
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.background import finish_imports
 from tests.console.importing import wiki_pages

@@ -72,7 +72,7 @@ from registry.design.record.documents import replace_value
 from registry.models import Person
 from registry.authoring import revisions
 from registry.services import requirements
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 base = integration.in_force
 reworded = replace_value(base.record, "overview.purpose", "Other words.")
 requirement = requirements.decide_requirement(base, base, Person.objects.get(username="ann"), reworded)

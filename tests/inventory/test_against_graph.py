@@ -9,7 +9,7 @@ import pytest
 from registry.authoring import labels, lifecycle
 from registry.catalog import entries
 from registry.models import Integration, System, Team
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests.console.browsing import sign_in, text
 from tests.inventory.sheet import SYSTEMS, TEAM_OF, build_rows, find_dependents, format_sheet, import_sheet, submit
 

@@ -8,7 +8,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.authoring import revisions
 from registry.models import AccessPolicy, Integration, Upload
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.importing import sheet_previews

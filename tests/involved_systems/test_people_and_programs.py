@@ -10,7 +10,7 @@ from registry.design.record import addresses, documents
 from registry.design.record.base import Part, holds_parts
 from registry.models import Integration, Review, Revision
 from registry.review import reviews
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests.api.conftest import make_token_client
 from tests.involved_systems.console_steps import submit_in_console
 from tests.involved_systems.records import ZEBRA, build_document, build_saga

@@ -15,7 +15,7 @@ from registry.monitoring import scenario_results
 from registry.monitoring.gates import release_checks
 from registry.releases import releases
 from registry.review import approvals, reviews
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.signing import requirements
 from registry.support.errors import Invalid
 from tests.console.browsing import sign_in, text

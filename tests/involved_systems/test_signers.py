@@ -6,7 +6,7 @@ import pytest
 
 from registry.models import Integration, Membership, Notice, Person, Review, System
 from registry.review import approvals, reviews
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import Conflict, NotAllowed
 from tests.console.browsing import text
 from tests.involved_systems.console_steps import open_submit_page, read_notice, read_review, submit_in_console

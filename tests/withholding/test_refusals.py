@@ -18,7 +18,7 @@ from registry.monitoring.observations import name_rules, servers
 from registry.monitoring.server_access import Access
 from registry.notifications import webhooks
 from registry.review import approvals
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from registry.withholding import acts
 from tests.change_sets.sample_changes import FEW_RETRIES

@@ -27,7 +27,7 @@ from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, OutboxMessage, Person, System, Team
 from registry.monitoring.promises import storing
 from registry.review import reviews, submitting
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 
 CATALOG_AGE, WRITING_TIME, LIFECYCLE_AGE = timedelta(days=95), timedelta(hours=20), timedelta(days=17)
 SIGNING_TIME = timedelta(minutes=50)

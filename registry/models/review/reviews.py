@@ -22,7 +22,7 @@ from ..accounts.people import AUDIT, Person, filter_by_permission
 from ..authoring.integrations import Integration
 from ..authoring.revisions import Contribution, Revision
 from ..checks import SHA256, both_or_neither, set_exactly_when
-from ..organisation import ReviewMode
+from ..set_up import ReviewMode
 from ..sql import build_condition, select
 from .approval import Delegation
 

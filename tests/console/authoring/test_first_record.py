@@ -9,7 +9,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from django.test import Client
 
 from registry.models import Person, Review, Revision, System
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.console.document.blocks import insert_usual

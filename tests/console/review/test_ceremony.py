@@ -5,7 +5,7 @@ import pytest
 from console.set_up.forms import RulesForm
 from registry.authoring import revisions
 from registry.models import Organisation, Review
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import edit, form, sign_in, text
 from tests.registry.review.rewording import build_record_with_warnings, reword, save

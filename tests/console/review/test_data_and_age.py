@@ -10,7 +10,7 @@ from registry.authoring import lifecycle, review_dates
 from registry.catalog import entries
 from registry.models import Event, Notice, Review, System
 from registry.review import approvals, reviews
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import NotAllowed
 from tests import sample_data, states
 from tests.console.browsing import form, sign_in, text

@@ -9,7 +9,7 @@ from registry.access import permissions
 from registry.authoring import lifecycle
 from registry.models import Environment, Event, Integration, Notice, Organisation, Person, Team
 from registry.releases import overrides
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, markup, sign_in, text
 from tests.console.review.rounds import REVIEW

@@ -10,7 +10,7 @@ from django.test import Client
 from registry.authoring import revisions
 from registry.models import Environment, Event, Integration, Override, Person, Release, Review, Revision, SignOff
 from registry.releases import overrides, releases
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.queries import QueryLimit

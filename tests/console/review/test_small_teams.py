@@ -13,7 +13,7 @@ from registry.accounts import tokens
 from registry.authoring import revisions
 from registry.models import Event, Membership, Review, SignOff, Team
 from registry.review import reviews
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
 from tests.registry.review.signing_steps import submit

@@ -20,7 +20,7 @@ from registry.models import (
     TelemetryServer,
     Token,
 )
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from server import prepare
 from tests import database, letters, sample_data, telemetry
 from tests.console.accounts.steps import invite

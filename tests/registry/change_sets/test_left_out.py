@@ -6,7 +6,7 @@ from registry.authoring import attachments, lifecycle, revisions
 from registry.catalog import entries
 from registry.change_sets import finishing, previews, proposing, reading
 from registry.models import Review, Revision
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import sample_data
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import add_region, get_contract, reword

@@ -12,7 +12,7 @@ from registry.design.record.findings import Severity
 from registry.importing import record_plans
 from registry.models import Description, Event, Integration, Organisation, Release
 from registry.review import applying, approvals, reviews, submitting
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import Invalid, NotAllowed
 from tests import sample_data
 from tests.registry.review.rewording import build_record_with_warnings, build_rest_record, reword, save

@@ -13,7 +13,7 @@ from registry.catalog import entries
 from registry.design.record.findings import Severity
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
 from registry.review import approvals, reviews, verification
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.signing import coverage
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import sample_data

@@ -8,7 +8,7 @@ from bs4 import BeautifulSoup
 from django.urls import reverse
 
 from registry.models import DeadLetterSource, Environment, Person, RedriveJob
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import background
 from tests.console.browsing import form, sign_in, text
 from tests.letters import count_imbalance

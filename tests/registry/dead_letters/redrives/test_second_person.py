@@ -5,7 +5,7 @@ import pytest
 from registry.dead_letters import actions, edits, second_person
 from registry.dead_letters.redrives import jobs, recovery
 from registry.models import Environment
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from tests import letters, sample_data
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import gather

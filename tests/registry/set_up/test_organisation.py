@@ -6,7 +6,7 @@ import pytest
 
 from registry.catalog import entries
 from registry.models import Environment, Organisation
-from registry.services.set_up import organisation
+from registry.set_up import organisation
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 pytestmark = pytest.mark.quick

@@ -4,7 +4,7 @@ import pytest
 
 from registry.accounts.people import Access
 from registry.models import Person
-from registry.services.set_up.inviting import Invitee, InviteeError, invite_all
+from registry.set_up.inviting import Invitee, InviteeError, invite_all
 
 
 def build_invitee(name, email):
