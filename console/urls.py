@@ -37,17 +37,7 @@ from console.authoring import (
     presence,
     rules,
 )
-from console.catalog import (
-    custom_fields,
-    downtime,
-    editing,
-    environments,
-    map_page,
-    reorganising,
-    systems,
-    teams,
-    topics,
-)
+from console.catalog import custom_fields, downtime, editing, environments, map_page, systems, teams, topics
 from console.change_sets import (
     moves as change_set_moves,
 )
@@ -95,6 +85,7 @@ from console.monitoring.problems import own_state
 from console.monitoring.problems import page as problems
 from console.notifications import delegations, notices, webhooks
 from console.releases import dialects, live, overrides, releases
+from console.reorganising import reorganising
 from console.requests import View
 from console.review import (
     approval_rules,

@@ -21,8 +21,8 @@ from registry.dead_letters.redrives import jobs
 from registry.models import Membership, Person
 from registry.notifications import webhooks
 from registry.releases import schedules
+from registry.reorganising import requests
 from registry.review import reviews
-from registry.services.reorganising import requests
 
 REASON = "An administrator ended it on its person's page."
 

@@ -18,7 +18,7 @@ from registry.document.pasted import addresses
 from registry.document.pasted.addresses import Addressee
 from registry.document.pasted.tables import Question, UnclearTable
 from registry.models import Person, Team
-from registry.models.reorganisations import select_unmerged_teams
+from registry.models.reorganising import select_unmerged_teams
 from registry.support.names import derive_slug
 
 MAX_PEOPLE = 100

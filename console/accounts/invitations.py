@@ -16,7 +16,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.accounts import people
 from registry.models import Person
-from registry.models.reorganisations import select_unmerged_teams
+from registry.models.reorganising import select_unmerged_teams
 from registry.set_up import inviting
 
 MAX_SUGGESTIONS = 500

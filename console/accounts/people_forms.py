@@ -11,7 +11,7 @@ from django.utils.text import capfirst
 
 from registry.accounts.people import Access, get_access
 from registry.models import Person, Team
-from registry.models.reorganisations import select_unmerged_teams
+from registry.models.reorganising import select_unmerged_teams
 
 MAX_CHECKBOXES = 60
 ROLES = {

@@ -28,7 +28,7 @@ from registry.models import (
     paginate,
     paginate_values,
 )
-from registry.services.reorganising import handovers
+from registry.reorganising import handovers
 from registry.support.shortening import shorten
 
 MAX_COUNT = 1_000

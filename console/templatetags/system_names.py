@@ -9,7 +9,7 @@ from django.utils.safestring import SafeString
 
 from registry.document.templatetags.basics import NOT_STATED
 from registry.models import System, Team
-from registry.models.reorganisations import find_merger
+from registry.models.reorganising import find_merger
 
 MARKED_SLUG = re.compile(r"<data-system>([^<]*)</data-system>")
 register = template.Library()

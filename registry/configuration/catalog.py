@@ -10,7 +10,7 @@ from registry.access import permissions
 from registry.catalog import entries, removal
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, one_of
 from registry.models import Environment, Membership, Person, System, Team
-from registry.services.reorganising import systems
+from registry.reorganising import systems
 from registry.set_up import organisation
 
 Usernames = Annotated[Names, Reference(Person, "person", "username")]

@@ -74,7 +74,7 @@ from .releases.promotions import PendingPromotion
 from .releases.releases import Release, ReleaseCounter, ReleasedVersion
 from .releases.rollouts import Rollout
 from .releases.schedules import ScheduledRelease
-from .reorganisations import Handover, Reorganisation
+from .reorganising import Handover, Reorganisation
 from .review.approval import ApprovalRule, Delegation
 from .review.obstacles import ReviewCheck
 from .review.reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES, TEAM_ROLES, Review, Role, SignOff

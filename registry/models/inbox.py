@@ -17,7 +17,7 @@ from .notifications.notices import Notice
 from .releases.promotions import PendingPromotion
 from .releases.releases import Release
 from .releases.schedules import ScheduledRelease
-from .reorganisations import Reorganisation
+from .reorganising import Reorganisation
 from .review.obstacles import ReviewCheck
 from .review.reviews import Review, SignOff
 from .review.threads import Thread, Visit

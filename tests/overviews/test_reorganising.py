@@ -28,8 +28,8 @@ from registry.models import (
     Team,
 )
 from registry.releases import releases
+from registry.reorganising import rights as named_rights
 from registry.review import reviews
-from registry.services.reorganising import rights as named_rights
 from registry.signing import obstacles
 from registry.support.errors import NotAllowed
 from tests import letters, sample_data, states

@@ -15,7 +15,7 @@ from registry.monitoring.gates.checks import is_possible
 from registry.monitoring.rendering.proof_rules import TEST_LABEL
 from registry.monitoring.rendering.routing_tree import parse_routes
 from registry.monitoring.server_access import Access
-from registry.services.reorganising import kinds, previews, requests
+from registry.reorganising import kinds, previews, requests
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from server.launching.ports import find_free_port
 from tests.console import browsing

@@ -28,7 +28,7 @@ from registry.models import (
     Webhook,
 )
 from registry.models.authoring.index import NEWEST_STATES
-from registry.models.reorganisations import find_merger
+from registry.models.reorganising import find_merger
 from registry.support.errors import Invalid
 from registry.support.page_paths import build_path
 

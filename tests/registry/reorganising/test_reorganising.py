@@ -6,8 +6,8 @@ from model_bakery import baker
 from registry.accounts import machines, people
 from registry.catalog import entries
 from registry.models import AccessPolicy, Integration, Membership, Reorganisation, Review, Team, Webhook
+from registry.reorganising import kinds, previews, requests
 from registry.review import approvals
-from registry.services.reorganising import kinds, previews, requests
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.states import shared_fixture
 

@@ -18,8 +18,8 @@ from registry.access import permissions
 from registry.inbox import upkeep_tasks
 from registry.models import Person, Reorganisation, System, paginate
 from registry.models.accounts.people import select_display_name
-from registry.models.reorganisations import select_unmerged_teams
-from registry.services.reorganising import handovers, kinds, previews, requests
+from registry.models.reorganising import select_unmerged_teams
+from registry.reorganising import handovers, kinds, previews, requests
 from registry.support.errors import Conflict, DomainError, Invalid
 from registry.support.shortening import shorten
 
@@ -105,7 +105,7 @@ def _render_form(request: PageRequest, form: ReorganisationForm, refusal: Confli
         status = HTTPStatus.BAD_REQUEST
     elif refusal:
         status = HTTPStatus.CONFLICT
-    return render(request, "console/catalog/reorganising/form.html", context, status=status)
+    return render(request, "console/reorganising/form.html", context, status=status)
 
 
 @require_safe
@@ -122,7 +122,7 @@ def show(request: PageRequest, key: int) -> HttpResponse:
             context["preview"] = previews.build(change, by=row.requested_by)
         except DomainError as error:
             context["refusal"] = error
-    return render(request, "console/catalog/reorganising/request.html", context)
+    return render(request, "console/reorganising/request.html", context)
 
 
 @require_POST
@@ -145,7 +145,7 @@ def differences(request: PageRequest) -> HttpResponse:
     permissions.require_catalog_editor(get_user(request))
     parties = handovers.select_differing_parties().select_related("system__team", "revision__integration")
     page = paginate(parties.defer("revision__document"), order="system_slug", cursor=read_cursor(request.GET))
-    return render(request, "console/catalog/reorganising/differences.html", {"page": page})
+    return render(request, "console/reorganising/differences.html", {"page": page})
 
 
 def _find(request: PageRequest, key: int) -> Reorganisation:

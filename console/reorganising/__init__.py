@@ -1,0 +1,1 @@
+"""The pages for moving a system, merging teams and handing over."""
