@@ -13,11 +13,7 @@ class RegistryConfig(AppConfig):
     default_auto_field = "django.db.models.BigAutoField"
 
     def ready(self) -> None:
-        from registry.services.operations.deploy_checks import (  # noqa: PLC0415 - needs the models
-            check_map,
-            check_production_settings,
-            check_single_sign_on,
-        )
+        from registry.operations.deploy_checks import check_map, check_production_settings, check_single_sign_on  # noqa: PLC0415 - needs the models
 
         checks.register(check_production_settings, deploy=True)
         checks.register(check_map, deploy=True)

@@ -32,9 +32,9 @@ from registry.monitoring.disruptions import announcing
 from registry.monitoring.observations import comparing, past, reading
 from registry.monitoring.promises import storing
 from registry.notifications import deliveries, outbox, redrive_notices, token_expiry
+from registry.operations import clean_up
 from registry.releases import instances, overrides, rollouts, schedules
 from registry.review import reminders
-from registry.services.operations import clean_up
 from registry.signing import obstacles
 
 log = logging.getLogger(__name__)

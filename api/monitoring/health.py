@@ -3,8 +3,8 @@
 from django.http import HttpRequest, HttpResponse, JsonResponse
 
 from api.problems import problem_response, read_only
-from registry.services.operations import self_check
-from registry.services.operations.self_check import State
+from registry.operations import self_check
+from registry.operations.self_check import State
 
 CHECKS = ("postgresql", "migrations", "pool", "valkey", "worker", "beat")
 """The others don't concern a load balancer: a refused e-mail or an old backup makes no request fail or wait."""

@@ -17,7 +17,7 @@ from api.monitoring.request_metrics import render_request_metrics
 from api.monitoring.traffic import TrafficCollector
 from api.problems import problem_response, read_only
 from registry.monitoring.rendering.subject import OWN_ENVIRONMENT
-from registry.services.operations import server_probes
+from registry.operations import server_probes
 from registry.support import origin
 
 PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")

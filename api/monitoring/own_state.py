@@ -8,7 +8,7 @@ from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 from registry.background import heartbeats, queues
-from registry.services.operations import backups
+from registry.operations import backups
 
 
 class ProcessCollector(Collector):

@@ -22,7 +22,7 @@ from registry.access import permissions, signers
 from registry.accounts import holdings, people
 from registry.audit import person_history
 from registry.models import Event, Membership, Person, Review, filter_acting
-from registry.services.operations import delivery_problems
+from registry.operations import delivery_problems
 from registry.support.shortening import shorten
 
 MAX_ROWS = 20

@@ -21,8 +21,8 @@ from registry.accounts import preferences
 from registry.inbox.action_rows import NEWS, ActionRow
 from registry.models import Notice, paginate
 from registry.notifications import notices as notice_service
+from registry.operations import upgrade_notices
 from registry.services import locks
-from registry.services.operations import upgrade_notices
 
 
 class ReadNoticesForm(ActionForm):

@@ -16,7 +16,7 @@ from registry.access import permissions
 from registry.audit.webhook_queue import KINDS
 from registry.models import Delivery, Webhook, paginate
 from registry.notifications import webhooks as keeping
-from registry.services.operations import delivery_problems
+from registry.operations import delivery_problems
 from registry.support.errors import Invalid
 
 

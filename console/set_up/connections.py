@@ -8,7 +8,7 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Broker, DeadLetterSource, Environment
-from registry.services.operations import delivery_problems
+from registry.operations import delivery_problems
 
 
 def connections(request: PageRequest) -> HttpResponse:

@@ -9,7 +9,7 @@ import pytest
 
 from registry.audit import events
 from registry.models import Event
-from registry.services.operations import backups
+from registry.operations import backups
 from tests.database import database_url
 from tests.queries import QueryLimit
 

@@ -6,7 +6,7 @@ import pytest
 
 from registry.models import OutboxMessage, Role
 from registry.notifications import integration_notices, review_notices
-from registry.services.operations import delivery_problems
+from registry.operations import delivery_problems
 from tests.change_sets import steps
 from tests.change_sets.sample_changes import move_url, require_header
 from tests.console.browsing import edit, sign_in

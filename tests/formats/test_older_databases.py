@@ -46,7 +46,7 @@ rounds = client.get(f"/api/v1/integrations/{integration.slug}/reviews").json()["
 print("stored findings have a fix:", {bool(finding["fix"]) for review in rounds for finding in review["findings"]})
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
-from registry.services.operations.backups import REMOVED_MIGRATIONS
+from registry.operations.backups import REMOVED_MIGRATIONS
 loader = MigrationLoader(connection)
 assert {*loader.applied_migrations} <= {*loader.disk_migrations, *REMOVED_MIGRATIONS}, "its backup would be refused"
 """

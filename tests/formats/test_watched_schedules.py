@@ -11,8 +11,8 @@ from registry.design.definitions.due_times import Timing
 from registry.design.synthetic_requests import SyntheticRequest
 from registry.file_deliveries import excuses, folders, settling
 from registry.models import FileFeed, FileRun, Integration, SyntheticCheck
+from registry.operations import upgrade_schedules
 from registry.outgoing.outgoing_http import RequestError
-from registry.services.operations import upgrade_schedules
 from tests.overviews.clearing import Clearing, list_notified
 from tests.overviews.company import Company
 

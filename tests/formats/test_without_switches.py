@@ -9,7 +9,7 @@ from model_bakery import baker
 
 from registry.authoring import house_rules, verdicts
 from registry.models import Broker, DeadLetterSource, Notice, OutboxMessage, Review, Revision, to_version
-from registry.services.operations import upgrade_notices
+from registry.operations import upgrade_notices
 from tests import database, sample_data
 from tests.console.browsing import sign_in, text
 from tests.monitoring.alerting import versions

@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.services.operations.deploy_checks import check_production_settings
+from registry.operations.deploy_checks import check_production_settings
 
 
 @pytest.mark.parametrize(("url", "warns"), [("https://example.com/", False), ("https://example.com/registry", True)])

@@ -22,7 +22,7 @@ import sys
 from server import cli
 import django
 django.setup()
-from registry.services.operations import postgres_clients
+from registry.operations import postgres_clients
 postgres_clients.VERSIONED_FOLDERS = ()
 sys.exit(cli.main(sys.argv[1:]))
 """

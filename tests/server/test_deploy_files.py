@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import yaml
 
-from registry.services.operations.deploy_checks import MAP_PACKAGES
+from registry.operations.deploy_checks import MAP_PACKAGES
 from server.places import PROJECT
 from tests.image.manual import read_script
 from tests.programs import find_program

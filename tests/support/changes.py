@@ -58,7 +58,7 @@ PATHS_BY_GROUP = {
     ),
     "servers": ("{server,deploy,registry/demo,registry/accounts,tests/tools/keycloak}/**", "manage.py"),
     "image": (
-        "{deploy,docs/operate,server/installation,registry/services/operations}/**",
+        "{deploy,docs/operate,server/installation,registry/operations}/**",
         "{Dockerfile,.dockerignore,*compose*.yml}",
     ),
     "engines": ("{deploy/systemd,deploy/helm,server/launching}/**", "server/serve.py", "*compose*.yml"),

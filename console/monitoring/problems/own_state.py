@@ -15,8 +15,8 @@ from registry.models.monitoring.conditions import Level
 from registry.monitoring import alerting_tokens
 from registry.monitoring.promises.condition import Condition
 from registry.monitoring.promises.promise import Kind, Step
-from registry.services.operations import self_check
-from registry.services.operations.self_check import State
+from registry.operations import self_check
+from registry.operations.self_check import State
 
 CHECKS_OF_PROBLEMS = ("pool", "valkey", "worker", "beat", "deliveries", "backup", "backup_client", "host_names")
 """A page that is being drawn needn't ask whether PostgreSQL answers."""

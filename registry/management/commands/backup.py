@@ -9,7 +9,7 @@ from django.db import DatabaseError
 
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
-from registry.services.operations import backups, postgres_clients
+from registry.operations import backups, postgres_clients
 
 
 class Command(RegistryCommand):

@@ -4,8 +4,8 @@ from typing import Any
 
 from django.core.management.commands import check
 
-from registry.services.operations import self_check
-from registry.services.operations.self_check import State
+from registry.operations import self_check
+from registry.operations.self_check import State
 
 
 class Command(check.Command):

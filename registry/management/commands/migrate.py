@@ -4,7 +4,7 @@ from typing import Any
 
 from django.core.management.commands import migrate
 
-from registry.services.operations import upgrades
+from registry.operations import upgrades
 
 
 class Command(migrate.Command):

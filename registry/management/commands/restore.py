@@ -9,7 +9,7 @@ from django.core.management.base import CommandError, CommandParser
 
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
-from registry.services.operations import backups, restored_access
+from registry.operations import backups, restored_access
 
 
 class Command(RegistryCommand):

@@ -11,7 +11,7 @@ from django.core.management.sql import emit_post_migrate_signal
 from django.db import OperationalError, connection
 
 from registry.management.base import RegistryCommand
-from registry.services.operations import migration_locks, upgrades
+from registry.operations import migration_locks, upgrades
 
 TRIES = 30
 PAUSE_S = 1.0

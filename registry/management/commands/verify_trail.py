@@ -9,7 +9,7 @@ from registry.audit import integrity
 from registry.design.quantities.plurals import format_count
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
-from registry.services.operations import audit_archives
+from registry.operations import audit_archives
 
 
 class Command(RegistryCommand):

@@ -9,7 +9,7 @@ from django.db import connection
 from django.test import Client
 
 from registry.background import heartbeats
-from registry.services.operations import server_probes
+from registry.operations import server_probes
 from tests import background
 from tests.queries import QueryLimit
 

@@ -13,7 +13,7 @@ from registry.access import token_pauses
 from registry.accounts import links, people, recovery, tokens
 from registry.accounts.people import Access
 from registry.models import Event, Person, ProviderAnswer, SignOff
-from registry.services.operations import deploy_checks
+from registry.operations import deploy_checks
 from registry.support.errors import Conflict
 from tests import sample_data
 from tests.console.accounts.identity_provider import (

@@ -18,7 +18,7 @@ from registry.catalog.map_rows import MapFilters
 from registry.design.attached_files import compute_digest
 from registry.exporting.maps import build_layout_request
 from registry.models import Integration, Person
-from registry.services.operations import deploy_checks
+from registry.operations import deploy_checks
 from tests.console.browsing import text
 from tests.console.catalog.sample_records import EVENTS
 from tests.queries import QueryLimit

@@ -10,8 +10,8 @@ from django.db.models import F
 from registry.authoring import corrections, revisions
 from registry.design.record import documents
 from registry.models import DraftEdit
+from registry.operations import clean_up
 from registry.review import threads
-from registry.services.operations import clean_up
 from tests import sample_data
 from tests.console.browsing import sign_in, text
 from tests.console.document.blocks import DESIGN, Window, load_revision, parse, read_text

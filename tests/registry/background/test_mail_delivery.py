@@ -8,7 +8,7 @@ from django.utils import timezone
 from registry.background import back_off
 from registry.models import OutboxMessage
 from registry.notifications import outbox
-from registry.services.operations import delivery_problems
+from registry.operations import delivery_problems
 from server.config.connection_urls import parse_mail_url
 from tests.faults.neighbours.servers import Server, answer_smtp
 

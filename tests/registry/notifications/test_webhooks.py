@@ -20,8 +20,8 @@ from registry.audit import chat_messages, events, webhook_queue
 from registry.background import back_off
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
 from registry.notifications import deliveries, webhooks
+from registry.operations import delivery_problems
 from registry.review import reviews
-from registry.services.operations import delivery_problems
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from registry.withholding import acts
 from tests import background, states

@@ -10,7 +10,7 @@ from django.core.management import call_command
 from django.utils import timezone
 
 from registry.background import heartbeats
-from registry.services.operations import backups, postgres_clients, self_check
+from registry.operations import backups, postgres_clients, self_check
 from tests import background
 from tests.background import HEARTBEATS
 

@@ -14,7 +14,7 @@ from model_bakery import baker
 from psycopg import sql
 
 from registry.models import Release, Token
-from registry.services.operations import backups, folders, postgres_clients
+from registry.operations import backups, folders, postgres_clients
 from registry.support.errors import Conflict
 from server.launching.embedded import find_postgres_bin
 from server.places import PROJECT

@@ -12,8 +12,8 @@ from django.db.models import Max
 
 from registry.audit import events, integrity
 from registry.models import ChainCheckpoint, Event
+from registry.operations import folders
 from registry.review.evidence_files.check import EVENT_FIELDS
-from registry.services.operations import folders
 from registry.support import signing, streaming
 from registry.support.errors import Conflict
 

@@ -3,8 +3,8 @@
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 
+from registry.operations import upgrade_notices, upgrade_schedules
 from registry.search import search_entries, system_index
-from registry.services.operations import upgrade_notices, upgrade_schedules
 
 
 def is_migrated() -> bool:

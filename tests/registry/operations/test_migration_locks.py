@@ -4,7 +4,7 @@ import psycopg
 import pytest
 from django.db import OperationalError, connection, transaction
 
-from registry.services.operations import migration_locks
+from registry.operations import migration_locks
 
 EXCLUSIVE_LOCKS_QUERY = (
     "SELECT relation::regclass::text FROM pg_locks WHERE pid = pg_backend_pid() AND mode = 'AccessExclusiveLock'"

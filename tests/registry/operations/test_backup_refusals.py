@@ -9,7 +9,7 @@ import pytest
 from django.db import connection
 from django.utils.crypto import salted_hmac
 
-from registry.services.operations import backups, folders, postgres_clients
+from registry.operations import backups, folders, postgres_clients
 from registry.support.errors import Conflict
 
 

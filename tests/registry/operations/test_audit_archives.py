@@ -10,9 +10,9 @@ from django.db import IntegrityError, transaction
 
 from registry.audit import events, integrity
 from registry.models import ChainCheckpoint, Event, Review
+from registry.operations import audit_archives
 from registry.review import evidence
 from registry.review.evidence_files.check import BundleCheck
-from registry.services.operations import audit_archives
 
 
 @pytest.mark.long("authoring")

@@ -13,7 +13,7 @@ from django.http.request import split_domain_port, validate_host
 from django.utils import timezone
 
 from registry.background import heartbeats, queues
-from registry.services.operations import backups, delivery_problems, postgres_clients, server_probes
+from registry.operations import backups, delivery_problems, postgres_clients, server_probes
 from registry.support.ages import format_age
 
 MAX_SILENCE_S = 60

@@ -12,7 +12,7 @@ from psycopg import sql
 
 from registry.audit import events
 from registry.models import Event
-from registry.services.operations import folders, postgres_clients
+from registry.operations import folders, postgres_clients
 from registry.support.errors import Conflict
 
 KIND = "backup"

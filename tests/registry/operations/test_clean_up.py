@@ -7,7 +7,7 @@ from django.contrib.sessions.models import Session
 from django.utils import timezone
 
 from registry.models import Notice, SignIn
-from registry.services.operations import clean_up
+from registry.operations import clean_up
 
 pytestmark = pytest.mark.quick
 
