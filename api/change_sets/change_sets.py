@@ -15,8 +15,8 @@ from registry.change_sets.runs import Action
 from registry.design.change_sets.summaries import Summary
 from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, Environment, Integration, Person, Release, Review, paginate
-from registry.services.validation import clean_line
 from registry.support.errors import Invalid
+from registry.support.validation import clean_line
 
 REFUSALS = ("not-found", "conflict")
 

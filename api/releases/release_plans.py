@@ -26,8 +26,8 @@ from registry.releases.plans.loading import load_state, make_plans
 from registry.releases.plans.notes import describe_objection, list_notes
 from registry.releases.plans.plan import Plan
 from registry.releases.plans.state import DEFAULT_OVERRIDE_MINUTES, Action, RolloutOptions, State, Step
-from registry.services.validation import Validator
 from registry.support.errors import Conflict
+from registry.support.validation import Validator
 
 ARGUMENTS = {
     Action.PROMOTE: ("revision",),

@@ -16,8 +16,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import corrections
 from registry.design.quantities.plurals import join_words
-from registry.models import Integration
-from registry.services import locks
+from registry.models import Integration, locks
 from registry.support.errors import Conflict
 
 

@@ -19,8 +19,8 @@ from registry.design.diff import compare
 from registry.design.diff.consequence import format_names
 from registry.design.record import documents
 from registry.models import Description, Revision, paginate
-from registry.services.validation import truncate
 from registry.support.errors import Conflict
+from registry.support.validation import truncate
 
 MAX_WORDS = 10
 PAGE_SIZE = 30

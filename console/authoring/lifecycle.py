@@ -18,11 +18,10 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import lifecycle, review_dates
-from registry.models import Integration
+from registry.models import Integration, locks
 from registry.models.authoring.integration_columns import select_links
 from registry.models.live_periods import is_live, select_environment_names
 from registry.releases import retiring
-from registry.services import locks
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TEMPLATE = "console/authoring/lifecycle.html"

@@ -19,9 +19,8 @@ from registry.access import permissions
 from registry.catalog import entries, removal, taken_names
 from registry.catalog.deletion_plans import DeletionPlan
 from registry.design.record.findings import Problem
-from registry.models import Environment, System, Team
+from registry.models import Environment, System, Team, locks
 from registry.reorganising import systems
-from registry.services import locks
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.names import derive_slug
 

@@ -10,7 +10,7 @@ from django.template.loader import render_to_string
 from console.document.screen_view import ScreenView
 from registry.document.reading.assembling import draw_document
 from registry.models import ChangeSet
-from registry.services.validation import is_storable
+from registry.support.validation import is_storable
 
 _ID_LISTS = ("id", "for", "headers", "aria-labelledby", "aria-describedby", "aria-controls")
 _REFERENCE = re.compile(r"^(?:url\()?#")

@@ -16,8 +16,8 @@ from registry.access import permissions
 from registry.change_sets import moving, reading, remnants
 from registry.change_sets.runs import Action
 from registry.models import Environment
-from registry.services.validation import truncate
 from registry.support.errors import DomainError
+from registry.support.validation import truncate
 
 _CHOICE = re.compile(r"\b([0-9]{1,18}):([0-9a-f]{64})\b")
 

@@ -16,8 +16,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.change_sets import finishing, starting
 from registry.models import Environment, HouseRule, Integration, Person, Revision, System
-from registry.services.validation import is_storable
 from registry.support.errors import Conflict, DomainError, Invalid
+from registry.support.validation import is_storable
 
 MAX_SUGGESTIONS = 500
 

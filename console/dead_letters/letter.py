@@ -29,9 +29,9 @@ from registry.dead_letters.content import contents
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, LetterNote, Person, RedriveAttempt
-from registry.services.validation import normalize_like_browser
 from registry.support.errors import Conflict, DomainError
 from registry.support.shortening import shorten
+from registry.support.validation import normalize_like_browser
 
 MAX_COMPARED = 3
 MAX_HIDDEN = 500

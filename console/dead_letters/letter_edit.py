@@ -23,8 +23,8 @@ from registry.audit import letter_reasons
 from registry.dead_letters import edits
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.models import DeadLetter, Person
-from registry.services.validation import normalize_like_browser
 from registry.support.errors import DomainError
+from registry.support.validation import normalize_like_browser
 
 EDIT_TEMPLATE = "console/dead_letters/edit.html"
 BLANK_ROWS = 2

@@ -20,8 +20,7 @@ from registry.access import permissions
 from registry.authoring import uploads
 from registry.importing import followed_sources
 from registry.importing.description_updates import Selection
-from registry.models import FollowedSource, Integration, Person
-from registry.services import locks
+from registry.models import FollowedSource, Integration, Person, locks
 from registry.support.errors import DomainError, Invalid
 
 

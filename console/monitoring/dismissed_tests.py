@@ -16,7 +16,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import FailedTest
 from registry.monitoring import failed_tests
-from registry.services.validation import MAX_REMARK_LENGTH
+from registry.support.validation import MAX_REMARK_LENGTH
 
 
 class DismissalForm(forms.Form):

@@ -15,9 +15,8 @@ from console.forms.form_pages import FormData
 from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import Integration, SyntheticCheck
+from registry.models import Integration, SyntheticCheck, locks
 from registry.monitoring import synthetic_checks
-from registry.services import locks
 
 TOKEN = "a token, or a client certificate with its key"  # noqa: S105
 HELP = {

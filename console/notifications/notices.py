@@ -19,10 +19,9 @@ from console.lists.listings import read_cursor
 from console.requests import PageRequest
 from registry.accounts import preferences
 from registry.inbox.action_rows import NEWS, ActionRow
-from registry.models import Notice, paginate
+from registry.models import Notice, locks, paginate
 from registry.notifications import notices as notice_service
 from registry.operations import upgrade_notices
-from registry.services import locks
 
 
 class ReadNoticesForm(ActionForm):

@@ -8,11 +8,10 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.audit import events
 from registry.design.record.findings import Problem
-from registry.models import Delegation, Person
+from registry.models import Delegation, Person, locks
 from registry.notifications import administration_notices
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import Validator
 
 MAX_DURATION = timedelta(days=92)
 

@@ -13,11 +13,10 @@ from registry.access import permissions
 from registry.accounts import mails, people
 from registry.audit import events, person_changes
 from registry.design.record.findings import Problem
-from registry.models import Person
-from registry.services import locks
-from registry.services.validation import clean_line
+from registry.models import Person, locks
 from registry.signing import obstacles
 from registry.support.errors import Invalid
+from registry.support.validation import clean_line
 from registry.withholding import guards
 
 ADMIN_PERMISSIONS = ("view_event", "view_outboxmessage", "view_release", "view_chainhead")

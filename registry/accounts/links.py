@@ -8,8 +8,7 @@ from django.core import signing
 from django.utils.crypto import constant_time_compare, salted_hmac
 
 from registry.access import scoping
-from registry.models import Event, Person
-from registry.services import locks
+from registry.models import Event, Person, locks
 from registry.support.errors import NotAllowed
 
 

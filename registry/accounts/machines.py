@@ -6,8 +6,7 @@ from registry.access import permissions
 from registry.accounts import people
 from registry.audit import events
 from registry.design.record.findings import Problem
-from registry.models import Integration, Person
-from registry.services import locks
+from registry.models import Integration, Person, locks
 from registry.support.errors import Invalid
 from registry.withholding import guards
 

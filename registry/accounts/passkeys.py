@@ -18,10 +18,9 @@ lazy from fido2.webauthn import (
 )
 
 from registry.accounts import attempts, passwords, second_factors
-from registry.models import Passkey, Person
-from registry.services import locks
-from registry.services.validation import clean_line
+from registry.models import Passkey, Person, locks
 from registry.support.errors import NotAllowed
+from registry.support.validation import clean_line
 
 Challenge = tuple[dict[str, Any], dict[str, Any]]
 """The options for the browser, and the state that the server keeps until the browser answers."""

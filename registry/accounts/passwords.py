@@ -14,8 +14,7 @@ from registry.accounts import attempts, links, mails, people, sessions
 from registry.accounts.attempts import Limit
 from registry.audit import events
 from registry.design.record.findings import Problem
-from registry.models import Person
-from registry.services import locks
+from registry.models import Person, locks
 from registry.support import origin
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

@@ -15,12 +15,11 @@ from registry.access import permissions, scoping
 from registry.accounts import links, mails, second_factors, sessions
 from registry.audit import events, person_changes
 from registry.design.record.findings import Problem
-from registry.models import Membership, Person, Team
+from registry.models import Membership, Person, Team, locks
 from registry.notifications import notices, review_notices
-from registry.services import locks
-from registry.services.validation import Validator, clean_line
 from registry.signing import obstacles
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import Validator, clean_line
 from registry.withholding import guards
 
 ADMINISTRATORS = "administrators"

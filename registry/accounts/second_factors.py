@@ -17,8 +17,7 @@ from registry.accounts.tokens import hash_token
 from registry.audit import events
 from registry.design.record.documents import to_canonical_bytes
 from registry.design.record.findings import Problem
-from registry.models import AuthenticatorApp, Event, Passkey, Person, RecoveryCode
-from registry.services import locks
+from registry.models import AuthenticatorApp, Event, Passkey, Person, RecoveryCode, locks
 from registry.support import sealing
 from registry.support.errors import Conflict, Invalid, NotAllowed
 

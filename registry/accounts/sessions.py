@@ -7,8 +7,8 @@ from django.utils import timezone
 
 from registry.audit import events
 from registry.models import Person, SignIn
-from registry.services.validation import truncate
 from registry.support import origin
+from registry.support.validation import truncate
 
 
 def select_active(person: Person) -> QuerySet[SignIn]:

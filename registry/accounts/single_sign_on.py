@@ -17,10 +17,9 @@ from registry.accounts import links, mails, people, provider_answers
 from registry.accounts.identities import Identity
 from registry.accounts.people import ADMINISTRATORS, Access
 from registry.audit import events, person_changes
-from registry.models import FormerIdentity, Person
-from registry.services import locks
-from registry.services.validation import is_storable
+from registry.models import FormerIdentity, Person, locks
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import is_storable
 
 MAX_CLOCK_DIFFERENCE = timedelta(seconds=10)
 MAX_PROOF_AGE = timedelta(minutes=5)

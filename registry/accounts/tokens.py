@@ -15,9 +15,9 @@ from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Environment, Person, System, Token
 from registry.models.withholding import select_withholding_state
-from registry.services.validation import Validator
 from registry.support import released_api
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import Validator
 
 USED_PRECISION = timedelta(minutes=1)
 _TOKEN_PATTERN = re.compile(r"reg_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")

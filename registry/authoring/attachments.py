@@ -11,8 +11,7 @@ from registry.authoring import revisions, uploads
 from registry.design import attached_files
 from registry.design.record import DesignRecord, characters, documents
 from registry.design.record.findings import Problem
-from registry.models import AttachedFile, Person, Review, Revision, sql
-from registry.services import locks
+from registry.models import AttachedFile, Person, Review, Revision, locks, sql
 from registry.support.errors import Invalid
 
 

@@ -7,12 +7,11 @@ from registry.access import permissions
 from registry.audit import events
 from registry.authoring import indexing, revisions
 from registry.catalog.deletion_plans import Blocker, DeletionPlan
-from registry.models import Comment, Description, Integration, Notice, Observation, Person, Revision, sql
+from registry.models import Comment, Description, Integration, Notice, Observation, Person, Revision, locks, sql
 from registry.notifications import draft_notices
-from registry.services import locks
-from registry.services.validation import clean_line
 from registry.support.errors import Conflict
 from registry.support.page_paths import build_path
+from registry.support.validation import clean_line
 from registry.withholding import guards
 
 

@@ -16,8 +16,7 @@ from registry.design.attached_files import compute_digest
 from registry.importers import Note
 from registry.importers.reading import archives
 from registry.importers.reference.entries import Entry, limit_entries
-from registry.models import Description, Person, ReferenceEntry, Revision
-from registry.services import locks
+from registry.models import Description, Person, ReferenceEntry, Revision, locks
 from registry.support.errors import Conflict
 
 MAX_NOTES = 100

@@ -10,8 +10,7 @@ from registry.authoring import draft_history, revisions
 from registry.design.record import documents
 from registry.design.writing import annotations, deriving, fillers
 from registry.design.writing.drafts import Draft, FlatDraft
-from registry.models import DraftEdit, Integration, Person, Revision
-from registry.services import locks
+from registry.models import DraftEdit, Integration, Person, Revision, locks
 
 Edit = Callable[[Revision], Draft]
 

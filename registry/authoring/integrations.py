@@ -15,8 +15,8 @@ from registry.authoring.uploads import Source
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Revision
-from registry.services.validation import Validator
 from registry.support.errors import Invalid
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 RESERVED = frozenset({"new", "stream", events.REGISTRY})

@@ -12,8 +12,8 @@ from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Tag, Tagging
 from registry.models.authoring import stages
-from registry.services.validation import Validator
 from registry.support.errors import Invalid
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 MAX_AT_ONCE = 5_000

@@ -12,12 +12,11 @@ from registry.access import permissions
 from registry.audit import events
 from registry.authoring import review_dates
 from registry.design.record.findings import Problem
-from registry.models import InstanceReport, Integration, Person
+from registry.models import InstanceReport, Integration, Person, locks
 from registry.notifications import integration_notices
 from registry.releases import checked_versions, compared_contracts, retiring, schedules
-from registry.services import locks
-from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import clean_text
 
 MAX_REASON_LENGTH = 2_000
 RECENT_USE_WINDOW = timedelta(hours=1)

@@ -7,8 +7,8 @@ from registry.audit import events
 from registry.design.record.findings import Problem
 from registry.models import ListPreference, Person, SavedView
 from registry.models.authoring.lists import LISTS, MAX_QUERY_LENGTH
-from registry.services.validation import clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import clean_line
 
 MAX_VIEWS = 100
 MAX_NAME_LENGTH = 60

@@ -5,9 +5,8 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.authoring import corrections, descriptions_aside, revisions
-from registry.models import DraftAside, Integration, Person, Revision
+from registry.models import DraftAside, Integration, Person, Revision, locks
 from registry.notifications import draft_notices
-from registry.services import locks
 from registry.support.errors import Conflict
 
 MAX_DRAFTS_ASIDE = 20

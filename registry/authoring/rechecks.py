@@ -10,11 +10,10 @@ from django.utils import timezone
 from registry.authoring import indexing, revisions
 from registry.design.record.findings import Finding
 from registry.design.rules.calls import keyless_writes
-from registry.models import Event, Integration, Revision
+from registry.models import Event, Integration, Revision, locks
 from registry.models.live_periods import is_live
 from registry.notifications import integration_notices
 from registry.releases import compared_contracts
-from registry.services import locks
 
 MAX_UNCHECKED = timedelta(days=1)
 CATALOG_EVENTS = (

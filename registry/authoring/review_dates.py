@@ -8,12 +8,11 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
-from registry.models import Integration, Person
+from registry.models import Integration, Person, locks
 from registry.models.authoring.integrations import REVIEW_NOTICE
 from registry.notifications import integration_notices
-from registry.services import locks
-from registry.services.validation import clean_remark
 from registry.support.errors import Conflict, NotAllowed
+from registry.support.validation import clean_remark
 
 MAX_PER_RUN = 200
 _SET_DUE_DATES = """

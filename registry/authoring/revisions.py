@@ -24,11 +24,21 @@ from registry.design.rules.operating import alert_routes
 from registry.design.rules.texts import privacy
 from registry.design.writing.drafts import FlatDraft
 from registry.design.writing.identities import Identities
-from registry.models import Contribution, DraftAside, DraftEdit, Event, Integration, Person, Review, Revision, Version
+from registry.models import (
+    Contribution,
+    DraftAside,
+    DraftEdit,
+    Event,
+    Integration,
+    Person,
+    Review,
+    Revision,
+    Version,
+    locks,
+)
 from registry.models.audit import IMPORTED, SAVED
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid, Stale
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 MAX_LOGGED_CHANGES = 50

@@ -17,9 +17,9 @@ from registry.design.record.findings import Problem
 from registry.design.writing import copies
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode, System, Team
 from registry.search import system_index
-from registry.services.validation import MAX_LINE_LENGTH, Validator, is_storable
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.names import derive_slug
+from registry.support.validation import MAX_LINE_LENGTH, Validator, is_storable
 
 MISTYPED_SIMILARITY = 0.85
 

@@ -14,8 +14,7 @@ from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import annotations
 from registry.design.writing.drafts import Draft
 from registry.design.writing.identities import Identities
-from registry.models import Environment, Person, Revision
-from registry.services import locks
+from registry.models import Environment, Person, Revision, locks
 from registry.support.errors import Invalid
 
 POINTER_FIX = "Write a path such as contracts[payments-api].policy.timeouts.read_ms."

@@ -5,8 +5,8 @@ from typing import Any
 from django.db.models import Q
 
 from registry.models import Environment, System, Team
-from registry.services.validation import is_storable
 from registry.support.names import derive_slug
+from registry.support.validation import is_storable
 
 MODELS: dict[str, Any] = {"systems": System, "teams": Team, "environments": Environment}
 

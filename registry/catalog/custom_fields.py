@@ -12,8 +12,8 @@ from registry.catalog import taken_names
 from registry.design import custom_values
 from registry.models import CustomField, Integration, Person, System
 from registry.models.sql import Sql
-from registry.services.validation import Validator
 from registry.support.errors import Conflict
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 MAX_FIELDS = 40

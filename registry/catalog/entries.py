@@ -31,15 +31,15 @@ from registry.models import (
     ReleaseCounter,
     System,
     Team,
+    locks,
     sql,
 )
 from registry.models.monitoring import measurements
 from registry.notifications import review_notices
 from registry.search import search_entries, system_index
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.signing import obstacles
 from registry.support.errors import NotAllowed
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 SecondPerson = Environment.SecondPerson

@@ -26,8 +26,8 @@ from registry.models import (
     Team,
     Token,
     Webhook,
+    locks,
 )
-from registry.services import locks
 from registry.support.errors import Conflict
 
 Entry = Team | System | Environment

@@ -14,11 +14,10 @@ from registry.design.quantities.plurals import format_count, join_words
 from registry.design.record.findings import Finding, Severity
 from registry.design.writing import essentials
 from registry.importers.text_settings import list_text_settings
-from registry.models import ChangeSetEntry, Integration, Person, Revision
+from registry.models import ChangeSetEntry, Integration, Person, Revision, locks
 from registry.review import obstacles
-from registry.services import locks
-from registry.services.validation import truncate
 from registry.support.errors import Conflict
+from registry.support.validation import truncate
 
 DEFAULT_TITLE = "Drafts for review"
 MAX_SHOWN_ERRORS = 5

@@ -15,8 +15,8 @@ from registry.releases.plans.loading import load_states, make_plans
 from registry.releases.plans.notes import Note, list_notes
 from registry.releases.plans.plan import Plan, to_confirmed
 from registry.releases.plans.state import Action, Step
-from registry.services.validation import clean_remark
 from registry.support.errors import Conflict, NotAllowed
+from registry.support.validation import clean_remark
 from registry.withholding import guards
 
 OTHER_CHANGES = "These versions also differ in changes that are not part of this set."

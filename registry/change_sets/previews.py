@@ -20,8 +20,8 @@ from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Role, filter_by_permission
 from registry.notifications import change_set_notices
 from registry.review import reviews
-from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import Validator, clean_line
 
 RETENTION = timedelta(days=30)
 MAX_REASON_LENGTH = 1_400

@@ -9,8 +9,8 @@ from registry.change_sets import starting
 from registry.design.change_sets.provided import Api, Use
 from registry.design.change_sets.stored import Recipe
 from registry.models import ChangeSet, Membership, Person, System
-from registry.services.validation import clean_line
 from registry.support.errors import Conflict, NotAllowed
+from registry.support.validation import clean_line
 
 MAX_VERSIONS = 3 * starting.MAX_RECORDS
 CHANGED = ("The live records have changed since you opened the page.", "Open the system's page again.")

@@ -33,9 +33,9 @@ from registry.models import (
 )
 from registry.models.contacts import find_address
 from registry.models.sql import build_condition
-from registry.services.validation import MAX_LINE_LENGTH, Validator, clean_line, truncate
 from registry.support import streaming
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import MAX_LINE_LENGTH, Validator, clean_line, truncate
 
 MAX_RECORDS = 1_000
 MAX_VALUES = 100

@@ -13,11 +13,10 @@ from registry.design.change_sets.stored import Preview, Recipe, ShownWarning
 from registry.design.change_sets.summaries import summarize
 from registry.design.record import DesignRecord, documents, labels, pointers
 from registry.design.record.findings import Finding, InvalidRecord, Severity
-from registry.models import ChangeSetEntry, Environment, Integration, Person, Release, Review, Revision, Role
+from registry.models import ChangeSetEntry, Environment, Integration, Person, Release, Review, Revision, Role, locks
 from registry.releases import releases
 from registry.releases.forecasts import forecast_approval
 from registry.review import grouping, reviews, submitting
-from registry.services import locks
 from registry.signing import requirements
 from registry.support.errors import Conflict
 

@@ -11,8 +11,8 @@ from registry.design import secret_text
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.models import Person
-from registry.services.validation import MAX_PROSE_LENGTH, normalize_like_browser
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import MAX_PROSE_LENGTH, normalize_like_browser
 
 Fields = dict[str, Any]
 FindDraft = Callable[[str], DesignRecord | None]

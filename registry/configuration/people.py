@@ -10,8 +10,7 @@ from registry.access import permissions
 from registry.accounts import machines, people
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, refuse
 from registry.configuration.validation import suggest
-from registry.models import Person
-from registry.services import locks
+from registry.models import Person, locks
 
 
 class PersonEntry(Entry):

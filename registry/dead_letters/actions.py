@@ -23,11 +23,11 @@ from registry.models import (
     Person,
     RedriveItem,
     RedriveJob,
+    locks,
 )
 from registry.models.dead_letters.redrives import IS_SENT
-from registry.services import locks
-from registry.services.validation import clean_text
 from registry.support.errors import Conflict
+from registry.support.validation import clean_text
 
 MAX_NOTE_LENGTH = 5_000
 MAX_LOGGED_LETTERS = 100

@@ -14,9 +14,8 @@ from registry.audit import events
 from registry.dead_letters.collection import rereading
 from registry.dead_letters.subjects import format_subject
 from registry.dead_letters.trends import truncate_to_hour
-from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob, locks
 from registry.models.dead_letters.sources import READINGS_KEPT_DAYS
-from registry.services import locks
 from registry.support.errors import Conflict
 
 ADD_TO_GROUPS = """

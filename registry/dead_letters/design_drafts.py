@@ -10,9 +10,9 @@ from registry.dead_letters.connecting import places
 from registry.dead_letters.content.masking import HIDDEN
 from registry.design.record.characters import describe_hidden
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person
-from registry.services.validation import MAX_LINE_LENGTH
 from registry.support import names
 from registry.support.errors import Conflict
+from registry.support.validation import MAX_LINE_LENGTH
 
 MAX_EXAMINED = 10_000
 MAX_NAMES = 50

@@ -13,9 +13,9 @@ from registry.dead_letters.connecting.own_places import DRAMATIQ_DELAY_SUFFIX, Q
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
 from registry.models import DeadLetterSource, Person, RedriveJob, SourceDestination
 from registry.models.dead_letters.letters import EXPIRED
-from registry.services.validation import Validator
 from registry.support.errors import Conflict
 from registry.support.shortening import shorten
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 FIELDS = ("origin", "consumer", "topic", "topic_kind")

@@ -17,8 +17,8 @@ from registry.dead_letters.content import hidden_values, payloads
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetter, DeadLetterSource, LetterReason, Payload, RedriveJob
-from registry.services.validation import clean_remark
 from registry.support.sealing import SourceCipher
+from registry.support.validation import clean_remark
 
 BATCH = 500
 MAX_BATCH_BYTES = 16_000_000

@@ -5,8 +5,7 @@ from django.db import transaction
 from registry.access import permissions
 from registry.audit import events
 from registry.catalog.deletion import delete_row, refuse_if_used
-from registry.models import Broker, DeadLetterSource, Person
-from registry.services import locks
+from registry.models import Broker, DeadLetterSource, Person, locks
 
 
 @transaction.atomic

@@ -24,12 +24,11 @@ from registry.dead_letters.designs import (
     to_broker_slug,
 )
 from registry.design.record.findings import Problem
-from registry.models import Broker, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, Team
+from registry.models import Broker, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, Team, locks
 from registry.models.dead_letters.sources import CONVENTIONS, DEFAULT_RETENTION_DAYS
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.support import sealing
 from registry.support.errors import Conflict, Invalid, NotAllowed
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 ROUTING_SETTINGS = ("origin_aliases", "partitioner")

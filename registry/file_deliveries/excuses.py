@@ -11,10 +11,9 @@ from registry.access import permissions
 from registry.audit import events
 from registry.file_deliveries import settling
 from registry.file_deliveries.histories import load_terms
-from registry.models import Environment, FileExcuse, FileFeed, Integration, Person
-from registry.services import locks
-from registry.services.validation import MAX_REMARK_LENGTH, Validator
+from registry.models import Environment, FileExcuse, FileFeed, Integration, Person, locks
 from registry.support.errors import Conflict
+from registry.support.validation import MAX_REMARK_LENGTH, Validator
 
 MAX_LENGTH = timedelta(days=92)
 MAX_DISTANCE = timedelta(days=366)

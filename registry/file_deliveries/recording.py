@@ -24,11 +24,11 @@ from registry.models import (
     LivePeriod,
     SyntheticCheck,
     System,
+    locks,
 )
 from registry.models.monitoring.synthetic_checks import MAX_DELAY
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.support.errors import Conflict, NotAllowed
+from registry.support.validation import Validator
 
 RETENTION = timedelta(days=400)
 CLOCK_TOLERANCE = timedelta(minutes=5)

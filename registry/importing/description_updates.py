@@ -14,10 +14,9 @@ from registry.design.record import documents, pointers
 from registry.design.record.findings import Problem
 from registry.importers import Folder, ImportOptions, ImportResult, Sides, event_answers, updates
 from registry.importing import description_matching, open_questions, operation_ticks
-from registry.models import Description, Integration, Person, Revision
-from registry.services import locks
-from registry.services.validation import Validator
+from registry.models import Description, Integration, Person, Revision, locks
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import Validator
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,8 +22,8 @@ from registry.importers.reading import archives
 from registry.importers.reading.folders import MainFile
 from registry.models import Event, Integration, Person, Upload
 from registry.models.audit import IMPORTED
-from registry.services.validation import truncate
 from registry.support.errors import Invalid
+from registry.support.validation import truncate
 
 FORMAT = "documents"
 ROLES = ("consumer", "provider")

@@ -21,11 +21,10 @@ from registry.importers.documents.design_document import MARKDOWN
 from registry.importing import applying, document_landings, document_links
 from registry.importing.document_batches import ROLES, Batch
 from registry.importing.document_proposals import RENAME
-from registry.models import Integration, Person, Upload
-from registry.services import locks
-from registry.services.validation import clean_line
+from registry.models import Integration, Person, Upload, locks
 from registry.support.errors import DomainError, Invalid
 from registry.support.names import derive_slug
+from registry.support.validation import clean_line
 
 NEW = "~new"
 """The target of a document that becomes a new integration."""

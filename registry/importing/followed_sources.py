@@ -19,13 +19,12 @@ from registry.authoring import uploads
 from registry.design.record.findings import Problem
 from registry.importing import description_updates, remote_files
 from registry.importing.description_updates import Selection
-from registry.models import FollowedSource, Integration, Person
+from registry.models import FollowedSource, Integration, Person, locks
 from registry.notifications import integration_notices
 from registry.outgoing import outgoing_http
-from registry.services import locks
-from registry.services.validation import Validator, truncate
 from registry.support import sealing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
+from registry.support.validation import Validator, truncate
 from registry.withholding import guards
 
 log = logging.getLogger(__name__)

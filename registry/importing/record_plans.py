@@ -17,9 +17,9 @@ from registry.importers.record_files import RecordFile, read_house_rules, read_r
 from registry.importing import file_bases, planned_descriptions
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
-from registry.services.validation import Validator
 from registry.signing import requirements
 from registry.support.errors import Invalid
+from registry.support.validation import Validator
 
 INVALID = "invalid-file"
 EDITS = (SAVED, IMPORTED, "revision.restored", "revision.taken_up", "proposal.taken", "integration.created")

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 
 USUAL_DEFAULTS = ("main", "master")
 

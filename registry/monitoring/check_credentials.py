@@ -8,7 +8,7 @@ from django.conf import settings
 from registry.design.record.contracts import Contract
 from registry.models import SyntheticCheck
 from registry.outgoing import outgoing_http
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 
 
 def build_columns(

@@ -8,13 +8,22 @@ from django.db.models import Exists, OuterRef, Q
 
 from registry.access import permissions
 from registry.audit import events
-from registry.models import FailedTest, Integration, LivePeriod, Person, Revision, ScenarioResult, System, Version
+from registry.models import (
+    FailedTest,
+    Integration,
+    LivePeriod,
+    Person,
+    Revision,
+    ScenarioResult,
+    System,
+    Version,
+    locks,
+)
 from registry.models.monitoring.scenarios import RETENTION
 from registry.releases.effective_results import find_titles, hash_tests, select_failed_tests
-from registry.services import locks
-from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
 from registry.support.shortening import shorten
+from registry.support.validation import clean_remark
 
 MAX_LISTED = 200
 HAS_CHANGED = "One of these tests has run again, or was dismissed."

@@ -11,13 +11,12 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.design.record.characters import escape_hidden
 from registry.importers import junit
-from registry.models import FailedTest, Integration, Person, System, Version
+from registry.models import FailedTest, Integration, Person, System, Version, locks
 from registry.monitoring import failed_tests, scenario_results
 from registry.monitoring.branches import NO_BRANCH, Branch, explain_ignored
 from registry.monitoring.scenario_results import ReportedResult
 from registry.releases.effective_results import hash_tests, summarize_names
-from registry.services import locks
-from registry.services.validation import Validator, mask_and_advise
+from registry.support.validation import Validator, mask_and_advise
 
 
 @dataclass(slots=True)

@@ -21,14 +21,14 @@ from registry.models import (
     ScenarioResult,
     System,
     Version,
+    locks,
     to_version,
 )
 from registry.monitoring import failed_tests
 from registry.monitoring.branches import NO_BRANCH, Branch, explain_ignored
 from registry.releases import effective_results
 from registry.releases.effective_results import hash_tests, load_version_results
-from registry.services import locks
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 
 Outcome = Literal["passed", "failed"]
 MAX_DETAIL_LENGTH = 500

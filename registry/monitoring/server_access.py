@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from registry.models.monitoring.telemetry import ConnectedServer
 from registry.outgoing import outgoing_http
-from registry.services.validation import Validator
 from registry.support import sealing, tls
+from registry.support.validation import Validator
 
 _HEADER_NAME = re.compile(r"(?!(?:authorization|host|content-.*|transfer-encoding)$)[a-z0-9-]+", re.IGNORECASE)
 

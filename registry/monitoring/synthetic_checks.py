@@ -31,12 +31,12 @@ from registry.models import (
     SyntheticCheck,
     SyntheticCheckHour,
     SyntheticCheckOutage,
+    locks,
 )
 from registry.monitoring import check_credentials
 from registry.releases import checked_versions
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.support.errors import Conflict
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 DAY = timedelta(days=1)

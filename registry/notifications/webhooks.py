@@ -19,9 +19,9 @@ from registry.background import back_off
 from registry.models import Delivery, Person, Team, Webhook
 from registry.notifications import deliveries
 from registry.outgoing import outgoing_http
-from registry.services.validation import Validator
 from registry.support.errors import Conflict
 from registry.support.sealing import WEBHOOKS, get_cipher
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 OVERLAP = timedelta(days=1)

@@ -32,7 +32,7 @@ from registry.models import (
 )
 from registry.models.monitoring import messages, minutes
 from registry.models.releases.instances import LEDGER_RETENTION, REPORT_EVERY_SECONDS, TRAFFIC_RETENTION
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 
 __all__ = ["Breaker", "BreakerState", "Counters", "IntegrationReport", "Refusal", "prune", "report"]
 

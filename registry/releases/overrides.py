@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
-from registry.models import Environment, Integration, Override, Person, Release
+from registry.models import Environment, Integration, Override, Person, Release, locks
 from registry.models.releases.overrides import MAX_OVERRIDE
 from registry.notifications.override_notices import notify_ending_soon
 from registry.releases.plans.applying import apply_plans, require_applicable
@@ -19,9 +19,8 @@ from registry.releases.plans.endings import find_owners
 from registry.releases.plans.loading import load_plan
 from registry.releases.plans.obstacles import OVERRIDE_HAS_ENDED
 from registry.releases.plans.state import DEFAULT_OVERRIDE_MINUTES, Action, Step
-from registry.services import locks
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict
+from registry.support.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 MAX_MINUTES = MAX_OVERRIDE // timedelta(minutes=1)
 REMINDER_LEAD = timedelta(minutes=15)

@@ -9,12 +9,11 @@ from datetime import datetime
 from django.db import transaction
 
 from registry.access import permissions
-from registry.models import Environment, Integration, Person, Release, ReleaseCounter, Revision
+from registry.models import Environment, Integration, Person, Release, ReleaseCounter, Revision, locks
 from registry.releases.plans.applying import apply_plans, require_applicable
 from registry.releases.plans.loading import load_plan, load_state, make_plans
 from registry.releases.plans.state import Action, Step
-from registry.services import locks
-from registry.services.validation import clean_remark
+from registry.support.validation import clean_remark
 from registry.withholding import guards
 
 

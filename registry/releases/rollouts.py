@@ -18,6 +18,7 @@ from registry.models import (
     Person,
     Revision,
     Rollout,
+    locks,
 )
 from registry.models.monitoring import measurements
 from registry.models.releases.instances import SILENT_AFTER
@@ -26,9 +27,8 @@ from registry.releases.plans.applying import apply_plans, require_applicable
 from registry.releases.plans.loading import load_plan, load_state, make_plans
 from registry.releases.plans.state import Action, Canaries, RolloutOptions, State, Step
 from registry.releases.safeguard import CRITICAL, was_failing_before
-from registry.services import locks
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict, DomainError
+from registry.support.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.telemetry.canaries import find_objection
 from registry.telemetry.instrumentation import LABELS
 from registry.withholding import guards

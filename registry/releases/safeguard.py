@@ -11,13 +11,12 @@ from django.utils import timezone
 from registry.design.alerts.routes import plan_alerts
 from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.design.quantities.plurals import format_count
-from registry.models import Alert, Release
+from registry.models import Alert, Release, locks
 from registry.models.monitoring import history, minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.releases.plans.applying import apply_plans
 from registry.releases.plans.loading import load_plan
 from registry.releases.plans.state import Action, Step
-from registry.services import locks
 from registry.telemetry.current import SDK
 
 SUSPICION_WINDOW = timedelta(minutes=30)

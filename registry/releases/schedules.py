@@ -6,16 +6,15 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Environment, Integration, Person, Revision, ScheduledRelease
+from registry.models import Environment, Integration, Person, Revision, ScheduledRelease, locks
 from registry.releases.plans import endings
 from registry.releases.plans.applying import apply_plans, require_applicable
 from registry.releases.plans.loading import load_plan, load_state
 from registry.releases.plans.plan import Ending
 from registry.releases.plans.planning import plan_retirement
 from registry.releases.plans.state import Action, Step
-from registry.services import locks
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 from registry.support.errors import Conflict
+from registry.support.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 MAX_LEAD_TIME = timedelta(days=92)
 

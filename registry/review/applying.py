@@ -11,11 +11,10 @@ from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.importers.reading.folders import get_stem
 from registry.importing import file_bases, planned_descriptions, record_plans
-from registry.models import Integration, Person, Review, Revision
+from registry.models import Integration, Person, Review, Revision, locks
 from registry.review import grouping, obstacles, submitting
-from registry.services import locks
-from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import Validator, clean_line
 
 
 @transaction.atomic

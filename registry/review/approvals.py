@@ -13,7 +13,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.classification import FILTER_VALUES
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, Person, Role, System, Team
-from registry.services.validation import Validator, truncate
+from registry.support.validation import Validator, truncate
 from registry.withholding import guards
 
 MAX_SIGNATURES = 5

@@ -26,9 +26,9 @@ from registry.models import (
     Person,
 )
 from registry.review import threads
-from registry.services.validation import clean_text
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.page_paths import build_path
+from registry.support.validation import clean_text
 
 HIDDEN = "(edited or deleted by its writer)"
 KINDS_WITH_TEXT = ("thread.opened", "thread.answered", "proposal.taken", "proposal.declined")

@@ -22,7 +22,7 @@ from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Rev
 from registry.notifications import change_set_notices, sign_requests
 from registry.review import real_calls
 from registry.review.traffic import Traffic, load_traffic
-from registry.services.validation import clean_line, mask_and_advise
+from registry.support.validation import clean_line, mask_and_advise
 
 BATCH_SIZE = 50
 """The query for the signers of a batch has a condition for each review."""

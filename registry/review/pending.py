@@ -6,10 +6,9 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry.models import Comment, PendingComment, Person, Revision, Thread
+from registry.models import Comment, PendingComment, Person, Revision, Thread, locks
 from registry.notifications import comment_notices
 from registry.review import threads
-from registry.services import locks
 from registry.support.errors import Conflict, Invalid
 
 MAX_PENDING = 100

@@ -9,9 +9,8 @@ from registry.accounts.identities import Identity
 from registry.authoring import putting_aside, revisions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Severity
-from registry.models import Integration, Person, Review, Revision, Role
+from registry.models import Integration, Person, Review, Revision, Role, locks
 from registry.review import reviews, submitting
-from registry.services import locks
 from registry.signing import requirements
 from registry.support.errors import Conflict
 

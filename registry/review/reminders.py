@@ -20,9 +20,9 @@ from registry.models import (
     Role,
     filter_acting,
     filter_by_permission,
+    locks,
 )
 from registry.notifications import review_notices, sign_requests
-from registry.services import locks
 from registry.support.errors import Conflict, NotAllowed
 
 DueNudge = tuple[Review, Nudge.Kind, int]

@@ -28,6 +28,7 @@ from registry.models import (
     Thread,
     Version,
     Visit,
+    locks,
     to_version,
 )
 from registry.notifications import draft_notices, lead_notices, review_notices
@@ -35,11 +36,10 @@ from registry.releases import checked_versions, effective_results, promotions
 from registry.releases.forecasts import Forecast, forecast_approval
 from registry.releases.plans.plan import StalePlan
 from registry.review import deprecations, grouping, pending, submitting, threads, traffic
-from registry.services import locks
-from registry.services.validation import clean_text
 from registry.signing import obstacles, requirements
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
+from registry.support.validation import clean_text
 from registry.withholding import guards
 
 MAX_PATHS_SEEN = 500

@@ -15,12 +15,11 @@ from registry.authoring import consumers, readiness, verdicts
 from registry.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.design.diff import compare
 from registry.design.record.findings import Finding, Severity
-from registry.models import Person, Review, Revision
+from registry.models import Person, Review, Revision, locks
 from registry.notifications import lead_notices, review_notices
 from registry.review import grouping, obstacles, pending
-from registry.services import locks
-from registry.services.validation import Validator
 from registry.signing import requirements
+from registry.support.validation import Validator
 
 REVIEW_TIME = timedelta(days=7)
 

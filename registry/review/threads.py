@@ -14,11 +14,10 @@ from registry.design import secret_text
 from registry.design.record import documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import safe_to_repeat
-from registry.models import Comment, Integration, PendingComment, Person, Review, Revision, Thread
+from registry.models import Comment, Integration, PendingComment, Person, Review, Revision, Thread, locks
 from registry.notifications import comment_notices
-from registry.services import locks
-from registry.services.validation import clean_text, mask_and_advise
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import clean_text, mask_and_advise
 
 MISSING = object()
 """Means "no suggested value", because None suggests to clear the field."""

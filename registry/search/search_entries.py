@@ -9,10 +9,9 @@ from registry.access import withholding
 from registry.design import secret_text
 from registry.design.record import DesignRecord
 from registry.design.record.base import is_slug
-from registry.models import Environment, IndexedSystem, Integration, SearchEntry, System, Team
+from registry.models import Environment, IndexedSystem, Integration, SearchEntry, System, Team, locks
 from registry.search import pieces, words
 from registry.search.pieces import Row
-from registry.services import locks
 
 COLUMNS = ("kind", "title", "anchor", "lines", "vector", "word_order", "digest")
 

@@ -7,8 +7,7 @@ from django.db import transaction
 
 from registry.accounts import invitations, people
 from registry.catalog import entries
-from registry.models import Person, Team
-from registry.services import locks
+from registry.models import Person, Team, locks
 from registry.support.errors import DomainError
 
 

@@ -13,11 +13,10 @@ from registry.authoring import attachments, review_dates
 from registry.catalog import entries
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
-from registry.models import Environment, Integration, Organisation, Person, ReviewMode
-from registry.services import locks
-from registry.services.validation import Validator
+from registry.models import Environment, Integration, Organisation, Person, ReviewMode, locks
 from registry.support import names
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 FIRST_USERNAME = "admin"

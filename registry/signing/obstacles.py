@@ -8,9 +8,8 @@ from django.utils import timezone
 
 from registry.access import permissions, scoping
 from registry.access.signers import list_signers
-from registry.models import Event, Review, ReviewCheck, Role, SignOff
+from registry.models import Event, Review, ReviewCheck, Role, SignOff, locks
 from registry.notifications import review_notices
-from registry.services import locks
 from registry.signing import coverage, requirements
 
 MAX_UNCHECKED = timedelta(hours=1)

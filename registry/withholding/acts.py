@@ -9,8 +9,8 @@ from registry.audit import events
 from registry.design.withheld_text import WithheldText
 from registry.models import Person, SearchEntry, SearchWord, Withholding
 from registry.search import search_entries, words
-from registry.services.validation import Validator, clean_remark
 from registry.support.errors import Conflict
+from registry.support.validation import Validator, clean_remark
 from registry.withholding import places
 
 MIN_CHARACTERS = 5

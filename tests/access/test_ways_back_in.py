@@ -10,8 +10,7 @@ from django.utils import timezone
 
 from registry.accounts import people, recovery, sessions, single_sign_on
 from registry.accounts.identities import Identity
-from registry.models import Person
-from registry.services import locks
+from registry.models import Person, locks
 from registry.support.errors import NotAllowed
 from server.places import PROJECT
 from tests.console.accounts.steps import NEW_PASSWORD_FORM, get_mailed_link, is_signed_in

@@ -5,8 +5,7 @@ from django.db import IntegrityError, connection, transaction
 from django.urls import reverse
 
 from registry.authoring import corrections
-from registry.models import Integration, Revision
-from registry.services import locks
+from registry.models import Integration, Revision, locks
 from registry.support import lost_races
 from registry.support.errors import Conflict
 from tests.console.browsing import sign_in, text

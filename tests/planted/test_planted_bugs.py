@@ -53,7 +53,7 @@ class Bug:
 
 BUGS = {
     "a missing row lock": Bug(
-        "registry/services/locks.py",
+        "registry/models/locks.py",
         ".select_for_update(no_key=True)",
         "",
         ("tests/faults/test_races.py::test_concurrent_final_signatures_approve_once",),

@@ -16,8 +16,8 @@ from registry.document.pasted import UnreadableText
 from registry.document.pasted.lacking_rows import UnclearRemoval
 from registry.document.pasted.tables import UnclearTable
 from registry.models import DraftEdit, Revision
-from registry.services.validation import is_storable
 from registry.support.errors import Conflict, DomainError
+from registry.support.validation import is_storable
 
 
 def apply_edit(view: VersionView, edit: Edit) -> tuple[VersionView, Outcome]:

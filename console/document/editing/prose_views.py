@@ -18,8 +18,8 @@ from registry.authoring import attachments, revisions
 from registry.design.record.findings import InvalidRecord
 from registry.document.pasted import rich_text
 from registry.models import Integration, Person
-from registry.services.validation import is_storable
 from registry.support.errors import DomainError
+from registry.support.validation import is_storable
 
 MAX_SUGGESTIONS = 8
 

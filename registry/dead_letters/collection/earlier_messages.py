@@ -16,9 +16,9 @@ from registry.dead_letters.content.masking import Mask, hash_key
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload
 from registry.models.dead_letters.sources import READING_VERSION
-from registry.services.validation import truncate
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
+from registry.support.validation import truncate
 
 LETTER_TEXTS = (*parsing.FAILURE_COLUMNS, "event_type", "origin_conflict", "schema_problem")
 LETTER_IDS = ("wire_id", "ordering_key")

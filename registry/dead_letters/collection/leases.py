@@ -18,8 +18,8 @@ from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetterSource
 from registry.models.dead_letters.sources import CONVENTIONS
-from registry.services.validation import truncate
 from registry.support.errors import locate_error
+from registry.support.validation import truncate
 
 log = logging.getLogger(__name__)
 LEASE = timedelta(minutes=2)

@@ -25,7 +25,7 @@ from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.redrives import addressees, returns
 from registry.dead_letters.redrives.messages import find_addressee
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 State = DeadLetter.State
 RETRY_WITHIN_S = 30

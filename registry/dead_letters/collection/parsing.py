@@ -31,8 +31,8 @@ from registry.design.record.findings import InvalidRecord
 from registry.design.record.topic_users import list_live_topics
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.models.dead_letters.letters import GENERATED_ID
-from registry.services.validation import truncate
 from registry.support.sealing import SourceCipher
+from registry.support.validation import truncate
 
 MAX_STEPS = 300_000
 """The maximum number of schema validation steps per batch. Later messages aren't validated."""

@@ -20,8 +20,8 @@ from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
 from registry.models import Broker, DeadLetter, DeadLetterGroup, DeadLetterSource, LetterSearch, MessageSchema, Payload
 from registry.models.dead_letters.letters import GENERATED_ID
-from registry.services.validation import truncate
 from registry.support.sealing import DecryptionError, SourceCipher
+from registry.support.validation import truncate
 
 BATCH = 500
 FEW = 50

@@ -14,7 +14,7 @@ from registry.dead_letters.connecting import schema_registry
 from registry.dead_letters.connecting.schema_registry import UnavailableSchema
 from registry.dead_letters.decoding import framing
 from registry.models import Broker, MessageSchema
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 MAX_RUN_S = 3
 MAX_WAIT = timedelta(minutes=10)

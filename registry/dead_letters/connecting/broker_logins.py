@@ -16,7 +16,7 @@ from registry.dead_letters.brokers.description import Login
 from registry.dead_letters.connecting import broker_networks, broker_secrets, typed_logins
 from registry.models import Broker
 from registry.outgoing import outgoing_http
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 AWS_PREFIX = "aws:"
 DEFAULT_PROFILE = "default"

@@ -15,7 +15,7 @@ from registry.dead_letters.brokers import Unreachable
 from registry.dead_letters.brokers.base import Tls
 from registry.models import Broker
 from registry.outgoing import outgoing_routes
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 
 VARIABLE_PREFIX = "BROKER_"
 """The prefix of environment variables with broker passwords. No other variable is read, so that other secrets can't be

@@ -46,8 +46,8 @@ from registry.dead_letters.connecting.broker_logins import AWS_PREFIX
 from registry.dead_letters.connecting.broker_networks import BlockedConnectionError
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_http
-from registry.services.validation import Validator
 from registry.support.errors import locate_error
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 log = logging.getLogger(__name__)

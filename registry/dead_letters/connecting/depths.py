@@ -10,7 +10,7 @@ from registry.dead_letters.collection.leases import MAX_RUN_S, report_unexpected
 from registry.dead_letters.connecting import connections
 from registry.models import DeadLetterSource, DepthReading
 from registry.models.dead_letters.letters import select_open_since
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 
 def count_depths(broker_id: int) -> int:

@@ -17,9 +17,9 @@ from registry.dead_letters.origins import Destination, compare_origin, is_same_c
 from registry.dead_letters.redrives.route import Route
 from registry.models import DeadLetter, DeadLetterSource, Payload
 from registry.models.dead_letters.sources import EXCHANGE
-from registry.services.validation import truncate
 from registry.support import streaming
 from registry.support.sealing import SourceCipher
+from registry.support.validation import truncate
 
 MAX_EXAMINED = 200
 """Of more messages than these, the routing keys aren't read."""

@@ -12,7 +12,7 @@ from registry.dead_letters.connecting import connections
 from registry.dead_letters.decoding import WriterSchema
 from registry.importers.coercion import as_dict, as_list, as_text
 from registry.models import Broker
-from registry.services.validation import is_storable
+from registry.support.validation import is_storable
 
 MAX_SECONDS = 5
 MAX_REFERENCES = 100

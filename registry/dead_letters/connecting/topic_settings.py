@@ -9,8 +9,8 @@ from django.utils import timezone
 from registry.dead_letters.brokers import BROKERS, BrokerError, LoginRefused, NoSuchQueue, Unreachable
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, IndexedTopic, Observation, ObservedTopic
-from registry.services.validation import truncate
 from registry.support.errors import locate_error
+from registry.support.validation import truncate
 
 log = logging.getLogger(__name__)
 

@@ -11,8 +11,8 @@ from registry.dead_letters.brokers import BROKERS, Unreachable
 from registry.dead_letters.brokers.description import InvalidAddress
 from registry.dead_letters.connecting import addresses
 from registry.models import Broker
-from registry.services.validation import Validator
 from registry.support import sealing
+from registry.support.validation import Validator
 
 MAX_PASSWORD_LENGTH = 4_000
 

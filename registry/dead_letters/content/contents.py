@@ -24,9 +24,9 @@ from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.dead_letters.letters import GENERATED_ID
 from registry.models.dead_letters.sources import CONVENTIONS
-from registry.services.validation import normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.sealing import SourceCipher
+from registry.support.validation import normalize_like_browser, truncate
 
 MAX_PATH_LENGTH = 500
 """The maximum length of the path to a hidden value in the audit log. A longer path is cut, and its hash is added."""

@@ -7,8 +7,8 @@ from django.db.models.functions import Length
 from registry.dead_letters.content import masking, payloads
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
-from registry.services.validation import truncate
 from registry.support.sealing import SourceCipher
+from registry.support.validation import truncate
 
 MAX_LENGTH = 200
 MAX_PAGE_BYTES = 500_000

@@ -25,11 +25,10 @@ from registry.dead_letters.edits.edit_diff import EditDiff
 from registry.dead_letters.edits.validation import HeaderField
 from registry.design.attached_files import compute_digest
 from registry.design.record.findings import Problem
-from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
+from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person, locks
 from registry.models.dead_letters.letters import GENERATED_ID
-from registry.services import locks
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 
 ORIGINAL = 0
 """The base of an edit that starts from the original message."""

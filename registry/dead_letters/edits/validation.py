@@ -18,8 +18,8 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits.unmasking import Unmasker, has_stray_dots, restore_credentials
 from registry.design.record.findings import InvalidRecord
-from registry.services.validation import Validator, is_storable, normalize_like_browser
 from registry.support import exact_json
+from registry.support.validation import Validator, is_storable, normalize_like_browser
 
 MAX_BODY_SIZE = 1_000_000
 MAX_HEADERS = 200

@@ -10,7 +10,7 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin
 from registry.dead_letters.redrives.messages import reset_retries
 from registry.models import DeadLetterSource
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 MAX_DIFFERENCES = 20
 MAX_NAME_LENGTH = 100

@@ -20,13 +20,12 @@ from registry.dead_letters.redrives.plan import MAX_RATE, Plan, make_plan
 from registry.dead_letters.redrives.route import find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.subjects import format_subject
-from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
+from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission, locks
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
 from registry.notifications import redrive_notices
-from registry.services import locks
-from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.shortening import shorten
+from registry.support.validation import MAX_REMARK_LENGTH, Validator
 
 TASK = "registry.tasks.drive_redrives"
 MAX_KEY_LENGTH = 100

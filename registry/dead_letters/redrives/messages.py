@@ -22,10 +22,10 @@ from registry.dead_letters.origins import Destination, Origin, choose_destinatio
 from registry.dead_letters.redrives import addressees, skipped_envelopes
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, RedriveAttempt
 from registry.models.dead_letters.letters import GENERATED_ID
-from registry.services.validation import truncate
 from registry.support import exact_json
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher
+from registry.support.validation import truncate
 
 ROOT = "x-registry-root"
 NUMBER = "x-registry-no"

@@ -7,7 +7,7 @@ from registry.dead_letters.brokers import Broker, BrokerBusy, BrokerError
 from registry.dead_letters.brokers.hazards import Answer, Hazard
 from registry.dead_letters.redrives.claiming import Claim
 from registry.models import RedriveJob
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 MAX_PROBLEM_LENGTH = 400
 ADVICE = "Discard it, or edit it as a new event to send it anyway."

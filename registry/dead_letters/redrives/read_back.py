@@ -18,7 +18,7 @@ from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import returns, settling
 from registry.dead_letters.redrives.messages import ROOT
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 CLOCK_DIFFERENCE = timedelta(minutes=1)
 """How far the broker's clock may be behind."""

@@ -15,7 +15,7 @@ from registry.design.record.base import spell_duration
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 from registry.models.dead_letters.letters import GENERATED_ID
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_SENT, IS_TAKEN
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 
 PROCESSED_REASON = "Its consumer reported that it was processed."
 LATE_REASON = "A consumer has taken it."

@@ -30,8 +30,8 @@ from registry.models import (
     paginate_search,
 )
 from registry.models.dead_letters.letters import SEARCH_TEXT, DeadLetterQuerySet
-from registry.services.validation import Validator
 from registry.support.errors import Invalid
+from registry.support.validation import Validator
 
 MAX_NAMED = 1_000
 """The maximum number of messages that can be selected one by one."""

@@ -44,8 +44,8 @@ from registry.dead_letters.redrives.waves import (
     was_read,
 )
 from registry.models import RedriveItem, RedriveJob
-from registry.services.validation import truncate
 from registry.support.errors import locate_error
+from registry.support.validation import truncate
 
 log = logging.getLogger(__name__)
 MAX_RUN_S = 60

@@ -16,8 +16,8 @@ from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_TAKEN, QUIET_SECONDS
-from registry.services.validation import truncate
 from registry.support.errors import Conflict
+from registry.support.validation import truncate
 
 BATCH = 50
 QUIET_TIME = timedelta(seconds=QUIET_SECONDS)

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
-from registry.models import AlertTest, Environment, Integration, Person
+from registry.models import AlertTest, Environment, Integration, Person, locks
 from registry.models.monitoring.alerting import TEST_DURATION
 from registry.monitoring import designs
 from registry.monitoring.alerting.evidence import AlertEvidence, load_evidence
@@ -17,7 +17,6 @@ from registry.monitoring.alerting.routing import check_routing
 from registry.monitoring.alerting.states import AlertState, check_alerts
 from registry.monitoring.alerting.verdicts import LOADED, State
 from registry.monitoring.rendering.proof_rules import TEST_ALERT, TEST_LABEL
-from registry.services import locks
 from registry.support.errors import Conflict
 
 

@@ -11,7 +11,7 @@ from registry.audit import events
 from registry.background import back_off, queues
 from registry.models import Alertmanager, Environment, Person
 from registry.monitoring.server_access import Access, clean_access, set_secret
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 

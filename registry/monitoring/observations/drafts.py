@@ -10,8 +10,7 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.authoring import revisions
 from registry.design.record import documents, pointers
-from registry.models import Observation, Person, Revision
-from registry.services import locks
+from registry.models import Observation, Person, Revision, locks
 from registry.support.errors import Conflict
 
 

@@ -12,14 +12,13 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
-from registry.models import Environment, Integration, Observation, Person
+from registry.models import Environment, Integration, Observation, Person, locks
 from registry.models.monitoring.health import ALL_ENVIRONMENTS, Health, select_health
 from registry.models.monitoring.observations import SYMPTOMS
 from registry.monitoring.observations.rows import upsert
 from registry.notifications import integration_notices
-from registry.services import locks
-from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
+from registry.support.validation import clean_remark
 from registry.telemetry.current import Reading
 
 State = Observation.State

@@ -8,7 +8,7 @@ from registry.access import permissions
 from registry.audit import events
 from registry.models import NameRule, Observation, Person, System
 from registry.models.monitoring.telemetry import MAX_NAME_LENGTH
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 from registry.withholding import guards
 
 

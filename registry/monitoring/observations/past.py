@@ -9,7 +9,7 @@ from django.db import transaction
 from registry.models import TelemetryServer
 from registry.monitoring.observations import comparing, reading
 from registry.monitoring.promql import Client, ServerError
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 from registry.telemetry.current import WINDOW_S
 
 HOURS_AGO = (*range(174, 24, -6), *range(24, -1, -1))

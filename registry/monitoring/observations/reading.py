@@ -15,7 +15,7 @@ from registry.monitoring.observations import charts, fetching, instances
 from registry.monitoring.observations.rows import upsert
 from registry.monitoring.promql import Client, QueryError, ServerError
 from registry.monitoring.sources import list_sources
-from registry.services.validation import truncate
+from registry.support.validation import truncate
 from registry.telemetry.current import WINDOW_S
 from registry.telemetry.instrumentation import BY_NAME, DISCOVERY, SOURCES, Source
 from registry.telemetry.pair_states import PairState, advance

@@ -18,7 +18,7 @@ from registry.models import (
     TelemetryServer,
 )
 from registry.monitoring.server_access import Access, clean_access, set_secret
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 from registry.telemetry.instrumentation import LABEL_FILTER, WINDOW_VARIABLE
 from registry.withholding import guards
 

@@ -11,8 +11,8 @@ from registry.notifications.notices import notify
 from registry.notifications.override_notices import notify_extended
 from registry.releases.plans.notes import describe_ending, describe_later_ending, describe_reverted_override
 from registry.releases.plans.plan import Ending, get_owner
-from registry.services.validation import MAX_REMARK_LENGTH
 from registry.support.page_paths import build_path
+from registry.support.validation import MAX_REMARK_LENGTH
 
 
 def close_override(override: Override, note: str, *, by: Person | None, at: datetime) -> None:

@@ -12,8 +12,8 @@ from registry.releases.plans import obstacles, risks
 from registry.releases.plans.plan import Ending, Plan, build_overlay
 from registry.releases.plans.remnants import iter_remnants
 from registry.releases.plans.state import Action, Rollback, State, Step
-from registry.services.validation import MAX_REMARK_LENGTH
 from registry.support.errors import Conflict, Invalid
+from registry.support.validation import MAX_REMARK_LENGTH
 
 DOUBLE_CLICK = timedelta(minutes=1)
 

@@ -23,7 +23,7 @@ from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.term_matching import TermMatcher
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits import validation
-from registry.services.validation import Validator
+from registry.support.validation import Validator
 
 NAMES = (
     *("password", "dbPassword", "client_secret", "apiKey", "x-api-key", "access_token", "token", "PWD"),

@@ -13,9 +13,9 @@ from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits import edit_diff, validation
-from registry.services.validation import Validator
 from registry.support import exact_json
 from registry.support.errors import Invalid
+from registry.support.validation import Validator
 
 NUMBERS = ("12345678901234567.89", "19.90", "1.234567890123456789", "1E+2", "-0", "1e-400", "18446744073709551615")
 BODY = (

@@ -13,8 +13,8 @@ from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.edits import validation
-from registry.services.validation import Validator, normalize_like_browser
 from registry.support.errors import Invalid
+from registry.support.validation import Validator, normalize_like_browser
 
 HOSTILE = st.text(st.sampled_from("ab \t\r\n\x00\x07\x0c\x1b\x7f\x85\u2028\u202e\ufeff\ufffd\U0001f600"), max_size=30)
 VALUES = (
