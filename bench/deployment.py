@@ -28,7 +28,7 @@ from registry.models import Environment, Person, System
 try:
     from registry.accounts import tokens
 except ImportError:
-    from registry.services import tokens
+    from registry.services.accounts import tokens
 people = {person.username: person for person in Person.objects.all()}
 made = {name: tokens.issue_personal(name="bench", person=people[name], by=people[name])[1] for name in ("ann", "ops")}
 place = {"system": System.objects.get(slug="order-service"), "environment": Environment.objects.get(slug="production")}

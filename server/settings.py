@@ -280,7 +280,7 @@ INSTALLED_APPS += ["django.forms"]
 STATIC_URL = "/static/"
 STATIC_ROOT = Path(env("STATIC_ROOT", str(STATE_DIR / "static")))
 # The stylesheets of the exporters are used both in pages and in exported files.
-STATICFILES_DIRS = [PROJECT / "static", ("css", PROJECT / "registry" / "formats" / "exporters" / "css")]
+STATICFILES_DIRS = [PROJECT / "static", ("css", PROJECT / "registry" / "exporting" / "css")]
 STATICFILES_FINDERS = ["django.contrib.staticfiles.finders.FileSystemFinder", "server.static_files.LibraryFinder"]
 STORAGES = {
     "default": {"BACKEND": "django.core.files.storage.FileSystemStorage"},

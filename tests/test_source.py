@@ -186,7 +186,7 @@ def test_only_monitoring_names_the_tables_of_calls():
             if {"monitoring", "migrations"}.isdisjoint(module.parts) and table.search(path.read_text()):
                 outsiders.add(module.as_posix())
 
-    lists_of_all_tables = {"models/__init__", "access/scoping/tables", "services/dependents"}
+    lists_of_all_tables = {"models/__init__", "access/scoping/tables", "catalog/dependents"}
     # The front stores reports without Django's models.
     writers = {"delivery/report_store", "delivery/totals", "delivery/version_totals"}
     assert outsiders == {f"registry/{name}.py" for name in lists_of_all_tables | writers}

@@ -8,10 +8,10 @@ from rest_framework.response import Response
 from api import query_params
 from api.auth import get_person
 from api.authoring import shapes
+from api.downloads import ExportedFile, FormatFromPath
 from api.endpoints import Endpoint, build_json_response, get_revision
-from api.exporting.exports import ExportedFile, FormatFromPath
-from api.importing import imports
 from api.openapi_decorators import FILE_BODY, describe, query_parameter
+from api.uploads import read_file
 from registry.authoring import attachments
 from registry.design.attached_files import DOWNLOAD
 
@@ -32,7 +32,7 @@ class AttachmentList(Endpoint):
         """Attach the file in the request body to the draft. It replaces an attachment with the same name."""
         draft = get_revision(slug, "draft")
         filename = query_params.parse(request, {"filename": ()})["filename"]
-        [(name, file)] = attachments.attach(draft, {filename: imports.read_file(request)}, by=get_person(request))
+        [(name, file)] = attachments.attach(draft, {filename: read_file(request)}, by=get_person(request))
         url = reverse("api-attachment", args=[file.sha256])
         shape = shapes.Attachment(name=name, sha256=file.sha256, size=file.size, media_type=file.media_type, url=url)
         return build_json_response(shape, status=201, headers={"Location": url})

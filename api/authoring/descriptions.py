@@ -13,11 +13,12 @@ from api import query_params
 from api.auth import get_person
 from api.authoring.record_responses import NOT_COMPARED, list_rewordings, serialize_effects
 from api.authoring.shapes import Effect
+from api.downloads import FormatFromPath
 from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
-from api.exporting.exports import FormatFromPath
 from api.importing import imports
 from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
 from api.shapes import Shape
+from api.uploads import read_file
 from registry.access import permissions
 from registry.authoring import consumers, descriptions, uploads, verdicts
 from registry.importers import Folder
@@ -130,7 +131,7 @@ class DescriptionList(Endpoint):
             | query_params.to_choices(imports.ANSWERS),
         )
         with uploads.convert_errors(params["filename"]):
-            folder = Folder.from_upload(imports.read_file(request), params["filename"], imports.read_encoding(request))
+            folder = Folder.from_upload(read_file(request), params["filename"], imports.read_encoding(request))
         selection = description_updates.Selection(
             params["contract"],
             uploads.split_selection(params["only"]),

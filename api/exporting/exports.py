@@ -1,18 +1,14 @@
 """A version of a design record in the formats of other tools."""
 
 import hashlib
-from collections.abc import Iterable
-from typing import Any
 
 from django.http import HttpResponse
 from drf_spectacular.types import OpenApiTypes
 from drf_spectacular.utils import OpenApiParameter
-from pydantic import RootModel
-from rest_framework.negotiation import DefaultContentNegotiation
-from rest_framework.renderers import BaseRenderer
 from rest_framework.request import Request
 
 from api import etags, ignored_params, query_params
+from api.downloads import ExportedFile, FormatFromPath
 from api.endpoints import Endpoint, get_integration, get_version
 from api.openapi_decorators import ANY_FILE, ETAG, IF_NONE_MATCH, describe, query_parameter
 from api.problems import ApiError
@@ -29,20 +25,6 @@ PARAMETERS = (
     IF_NONE_MATCH,
     ETAG,
 )
-
-
-class ExportedFile(RootModel[Any]):
-    """A file in the requested format."""
-
-
-class FormatFromPath(DefaultContentNegotiation):
-    """Ignores the Accept header, because the path names the format."""
-
-    def select_renderer(
-        self, request: Request, renderers: Iterable[BaseRenderer], format_suffix: str | None = None
-    ) -> tuple[BaseRenderer, str]:
-        first = next(iter(renderers))
-        return first, first.media_type
 
 
 class Export(Endpoint):

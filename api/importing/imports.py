@@ -3,21 +3,21 @@
 from base64 import b64encode
 from typing import Any, get_args
 
-from django.http import HttpRequest
 from rest_framework.request import Request
 
 from api import bodies, pins, query_params
 from api.authoring import shapes
 from api.endpoints import Endpoint
-from api.openapi_decorators import ANY_FILE, FILE_BODY, describe, query_parameter
+from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from api.problems import ApiError
+from api.uploads import read_file
 from registry.authoring import starting, unknown_fields, uploads
 from registry.design.attached_files import compute_digest
 from registry.design.definitions.files import find_codec
 from registry.design.record import documents
 from registry.design.record.events import Envelope
 from registry.design.record.findings import Problem
-from registry.importers import IMPORTERS, MAX_FILE_SIZE, Note
+from registry.importers import IMPORTERS, Note
 from registry.importers.base_urls import LEFT_OUT
 from registry.importers.reading import encodings
 from registry.importing import matching, open_questions, plans
@@ -28,8 +28,6 @@ from registry.support.names import derive_slug
 
 FORMATS = tuple(importer.name for importer in IMPORTERS)
 UNITS = ("guess", "require")
-FORM_TYPES = ("multipart/form-data", "application/x-www-form-urlencoded", "")
-"""Content types of forms, whose body isn't the file itself."""
 FILENAME = query_parameter("filename", "The file's name. Its extension helps to detect the format.")
 MAIN = query_parameter("main", "For a zip archive: the file to start from. Default: all descriptions in it")
 ENCODING = query_parameter(
@@ -153,14 +151,6 @@ def _list_cut_fields(request: Request, document: dict[str, Any]) -> list[shapes.
         text = f"{pointer} is left out, because your token is pinned to {release}. Use a token without a pin."
         notes.append(shapes.ImportNote(file="", line=None, path_in_source="", target="", text=text, kind="left"))
     return notes
-
-
-def read_file(request: Request) -> bytes:
-    """Return the file in the body, which may be larger than other bodies."""
-    http_request: HttpRequest = request._request
-    if http_request.content_type in FORM_TYPES:
-        raise ApiError("unsupported-type", fix=f"Send the file itself, as {ANY_FILE} or application/yaml.")
-    return bodies.read_content(http_request, MAX_FILE_SIZE)
 
 
 def serialize_note(note: Note) -> shapes.ImportNote:

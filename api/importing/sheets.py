@@ -9,6 +9,7 @@ from api.importing import imports
 from api.openapi_decorators import FILE_BODY, describe, query_parameter
 from api.problems import ApiError
 from api.shapes import Shape
+from api.uploads import read_file
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.document.sheet_editor import load_editor
@@ -98,7 +99,7 @@ class LandscapeImport(Endpoint):
         permissions.require_landscape_importer(by)
         params = query_params.parse(request, query_params.to_choices(PARAMETERS))
         answers = _parse_answers(request) | {ENCODING: imports.read_encoding(request)}
-        content = imports.read_file(request)
+        content = read_file(request)
         plan = sheet_imports.plan_import(
             content, params["filename"], answers, editor=load_editor(), corrects=params["correct"] == "true", by=by
         )

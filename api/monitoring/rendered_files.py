@@ -17,7 +17,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
 from registry.models import Environment
 from registry.monitoring import alerting_tokens, designs
-from registry.monitoring import rendering as monitoring
+from registry.monitoring.rendering import RENDERINGS, find
 from registry.monitoring.rendering.alertmanager import render_alertmanager_routes
 from registry.support.errors import Invalid
 
@@ -70,9 +70,9 @@ class MonitoringFileEndpoint(Endpoint):
 
     def answer(self, request: Request, name: str, slug: str = "") -> HttpResponse:
         """Return the file, or 304 if it hasn't changed. Then it isn't written."""
-        rendering = monitoring.find(name)
+        rendering = find(name)
         if rendering is None:
-            valid = ", ".join(option.name for option in monitoring.RENDERINGS)
+            valid = ", ".join(option.name for option in RENDERINGS)
             raise ApiError("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
         environment = parse_environment(request)
         with_retired = rendering.has_routes and not slug

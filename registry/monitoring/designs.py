@@ -16,6 +16,7 @@ from django.db.models import Exists, F, Func, JSONField, OuterRef, Q, Subquery, 
 from django.db.models.functions import Cast
 from django.utils import timezone
 
+from registry import telemetry
 from registry.design import alerts
 from registry.design.record import SECTIONS, DesignRecord
 from registry.design.record.upgrades import upgrade
@@ -176,5 +177,7 @@ def load_environments() -> tuple[MonitoredEnvironment, ...]:
 @cache
 def _hash_generator_code() -> str:
     """Return a hash of the code that writes the files, so that their ETags change when it does."""
-    files = sorted([*Path(rendering.__file__).parent.glob("*.py"), *Path(alerts.__file__).parent.glob("*.py")])
+    files = []
+    for package in (rendering, telemetry, alerts):
+        files += sorted(Path(str(package.__file__)).parent.glob("*.py"))
     return hashlib.sha256(b"".join(file.read_bytes() for file in files)).hexdigest()

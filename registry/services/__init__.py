@@ -1,3 +1,1 @@
-"""All write operations except those on dead letters. Each is one transaction by a user, with one audit event. There is
-a package for each feature.
-"""
+"""Only holds the authentication backend, because sessions store its path. Features are the packages beside this one."""

@@ -14,7 +14,7 @@ from registry.support import shortening
 from server.places import PROJECT
 from tests.access import company
 from tests.awkward.visitor import is_page, parse_page, undone
-from tests.source_modules import iter_modules, list_templates
+from tests.source_modules import WRITING_FEATURES, iter_modules, list_templates
 
 LIMIT = re.compile(r"MAX_(?!\w*(LENGTH|SIZE|WORDS|SUGGESTIONS)$)\w+")
 """The names of limits on lists. The excluded endings limit a text, or the suggestions of a free-text field."""
@@ -128,10 +128,9 @@ def find_urls_by_limit(client, urls):
         "registry/document",
         "console",
         "api",
-        "registry/dead_letters",
         "registry/inbox",
         "registry/models",
-        "registry/services",
+        *WRITING_FEATURES,
         "registry/search",
         "registry/exporting",
     )

@@ -163,7 +163,7 @@ BUGS = {
             from django.db import transaction
 
             with transaction.atomic():
-                claims = [guard.check_value(claimed).mark_skips(skip_marks) for claimed in claim(lease, resends=resends)]
+                claims = [guard.check_value(each).mark_skips(skip_marks) for each in claim(lease, resends=resends)]
                 results = _send_all(clients, claims, lease)
             if not claims:
                 break

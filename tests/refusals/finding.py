@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-FOLDERS = ("registry/services", "registry/access", "registry/dead_letters")
+from tests.source_modules import PARTS_WITHOUT_DJANGO, WRITING_FEATURES
+
+FOLDERS = (*WRITING_FEATURES, "registry/access")
 GUARD = re.compile(r"_?(require|refuse)(_|$)")
 """The name of a function that raises a refusal for its caller."""
 CHECK = re.compile(r"(^|_)(may|check|refusal|obstacle|objection|caution)(_|$)")
@@ -28,8 +30,9 @@ class Refusal:
 def list_refusals(project: Path) -> Iterator[Refusal]:
     for folder in FOLDERS:
         for path in sorted((project / folder).rglob("*.py")):
-            module = ast.parse(path.read_text("utf-8"))
-            yield from find_refusals(module, path.relative_to(project).as_posix())
+            file = path.relative_to(project).as_posix()
+            if not file.startswith(PARTS_WITHOUT_DJANGO):
+                yield from find_refusals(ast.parse(path.read_text("utf-8")), file)
 
 
 def find_refusals(node: ast.AST, file: str, function_name: str = "") -> Iterator[Refusal]:

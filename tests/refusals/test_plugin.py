@@ -56,23 +56,23 @@ def test_others():
 
 @pytest.fixture
 def run(tmp_path):
-    folder = tmp_path / "registry" / "services"
+    folder = tmp_path / "registry" / "review"
     folder.mkdir(parents=True)
     (folder / "service.py").write_text(SERVICE)
     (tmp_path / "test_service.py").write_text(TESTS)
-    (tmp_path / "pytest.ini").write_text("[pytest]\npythonpath = registry/services\n")
+    (tmp_path / "pytest.ini").write_text("[pytest]\npythonpath = registry/review\n")
     return lambda *arguments: run_inner_pytest(tmp_path, "-p", "tests.refusals.plugin", "-p", "xdist", *arguments)
 
 
 @pytest.mark.parametrize(("tests", "lines"), [("allowed", "4 6 8 11 16 20 25 27"), ("not delete", "8")])
 def test_unreached_refusals_are_listed_and_fail_the_run(run, tests, lines):
     outcome = run("--refusals", "-k", tests)
-    assert re.findall(r"(?m)^registry/services/service.py:(\d+): ", outcome.stdout) == lines.split()
+    assert re.findall(r"(?m)^registry/review/service.py:(\d+): ", outcome.stdout) == lines.split()
     assert outcome.returncode == 1
 
 
 def test_what_the_workers_reached_is_added_up(run):
-    outcome = run("--refusals=./registry/services/", "-n2")
+    outcome = run("--refusals=./registry/review/", "-n2")
     assert " 0 of 8 refusals were not reached " in outcome.stdout
     assert outcome.returncode == 0
 

@@ -7,43 +7,34 @@ from collections import defaultdict
 from pathlib import Path
 
 from server.places import PROJECT
+from tests.source_modules import WRITING_FEATURES
 from tests.support import lanes
 
-ANY_LAYER = "{registry,registry/services,registry/models,console,api,templates/console}"
+ANY_LAYER = "{registry,registry/models,console,api,templates/console}"
 PATHS_BY_GROUP = {
     "authoring": (
         f"{ANY_LAYER}/{{authoring,catalog,configuration,inbox,lists,notifications,reorganising,search,set_up}}/**",
     ),
-    "dead_letters": (f"{ANY_LAYER}/dead_letters/**", "registry/dead_letters/brokers/**"),
-    "document": (f"{ANY_LAYER}/document/**", "registry/formats/{exporters,pasted}/**"),
-    "importing": (
-        "registry/importing/**",
-        "registry/importers/**",
-        "registry/importing/remote_files/**",
-        f"{ANY_LAYER}/authoring/**",
-    ),
-    "monitoring": (
-        f"{ANY_LAYER}/{{charts,file_deliveries,gates,integration,monitoring,overview,problems,telemetry}}/**",
-        "registry/monitoring/rendering/**",
-        "registry/delivery/**",
-    ),
-    "releases": (f"{ANY_LAYER}/{{delivery,gates,live}}/**", "registry/releases/dialects/**"),
-    "review": (f"{ANY_LAYER}/{{change_sets,comparisons,review}}/**", "registry/review/evidence_files/**"),
-    "refusals": ("registry/{services,access,dead_letters}/**",),
+    "dead_letters": (f"{ANY_LAYER}/dead_letters/**",),
+    "document": (f"{ANY_LAYER}/{{document,exporting}}/**",),
+    "importing": (f"{ANY_LAYER}/{{authoring,importers,importing}}/**",),
+    "monitoring": (f"{ANY_LAYER}/{{delivery,file_deliveries,integration,monitoring,overview,telemetry}}/**",),
+    "releases": (f"{ANY_LAYER}/{{delivery,releases}}/**", "registry/monitoring/gates/**"),
+    "review": (f"{ANY_LAYER}/{{change_sets,comparisons,review,signing}}/**",),
+    "refusals": (f"{{{','.join(WRITING_FEATURES)},registry/access}}/**",),
     "sweeps": (
-        "{bench,console/forms,console/lists,registry/design,registry/search,registry/importers}/**",
-        "registry/services/{authoring,review}/**",
+        "{bench,console/forms,console/lists}/**",
+        "registry/{authoring,design,importers,review,search}/**",
         "registry/delivery/share*.py",
     ),
     "kills": (
-        "registry/services/{background,live,review}/**",
+        "registry/{background,releases,review}/**",
         "registry/dead_letters/{collection,redrives}/**",
-        "registry/{tasks,services/locks,services/outbox}.py",
+        "registry/{tasks,models/locks,notifications/outbox}.py",
         "server/front/**",
     ),
     "brokers": (
-        "registry/dead_letters/brokers/**",
-        "registry/dead_letters/{collection,failure_headers,redrives}/**",
+        "registry/dead_letters/{brokers,collection,failure_headers,redrives}/**",
         "tests/tools/{consumers,kafka}/**",
     ),
     "sdks": ("{sdk,registry/delivery,api/releases,server/front}/**",),
@@ -51,7 +42,7 @@ PATHS_BY_GROUP = {
     "hosts": ("{sdk,api/guide,tests/tools/hosts}/**", "api/openapi*.py"),
     "examples": ("sdk/**",),
     "released": ("{sdk,registry/migrations,registry/support/released}/**",),
-    "formats": ("registry/formats/{dialects,exporters}/**", "tests/tools/{gateway,go}/**"),
+    "formats": ("registry/{releases/dialects,exporting}/**", "tests/tools/{gateway,go}/**"),
     "telemetry": (
         "{registry/telemetry,registry/monitoring/rendering,registry/design/alerts,tests/tools/callers}/**",
         "registry/monitoring/{alerting,observations}/**",

@@ -19,7 +19,7 @@ lazy from tests.support import durations  # pytest has to be the first to import
 TestsByLane = dict[str | None, list[str]]
 
 SOURCE_FOLDERS = ("api", "bench", "console", "deploy", "registry", "sdk/contract", "sdk/python", "server", "tests")
-FEATURE_FOLDER = re.compile(r"tests/(api|console|registry/services|registry)/\w+/")
+FEATURE_FOLDER = re.compile(r"tests/(api|console|registry)/\w+/")
 MAIN_JOB = (
     "tests/console/document/test_typed_values.py",
     "tests/console/review/test_quick_change.py",

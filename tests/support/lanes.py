@@ -70,10 +70,12 @@ QUICK_FOLDERS = (
     "tests/registry/delivery/",
     "tests/registry/releases/",
     "tests/registry/review/",
-    "tests/registry/releases/sequences/",
     # Calculations, which cost little because they need no database.
     "tests/registry/design/",
-    "tests/registry/formats/",
+    "tests/registry/document/pasted/",
+    "tests/registry/exporting/",
+    "tests/registry/importers/",
+    "tests/registry/monitoring/rendering/",
     "tests/registry/support/",
     "tests/registry/telemetry/",
 )

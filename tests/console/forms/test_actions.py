@@ -16,7 +16,7 @@ CONSOLE = PROJECT / "console"
 FORM_READER = re.compile(r"\w*Form(\.read|\.build)?|form_class|_?build_form|cls|super\(\).__init__")
 OTHER_READERS = {
     "buttons.py": {"_is_pressed"},
-    "authoring/importing/imports.py": {"read_answers", "changes_encoding"},
+    "importing/imports.py": {"read_answers", "changes_encoding"},
     "document/editing/form_views.py": {"read_posted_form"},
     "review/quick_change.py": {"request.POST.dict"},
     "forms/resent_forms.py": {"request.POST.lists", "'csrfmiddlewaretoken' in request.POST"},

@@ -11,9 +11,9 @@ import yaml
 from registry.authoring import lifecycle
 from registry.design.record import DesignRecord
 from registry.monitoring import designs
-from registry.monitoring import rendering as monitoring
 from registry.monitoring.gates.release_checks import plan_publishing
 from registry.monitoring.observations.designs import Designs
+from registry.monitoring.rendering import find
 from registry.monitoring.rendering.alertmanager import BUILT_IN_REGISTRY
 from registry.monitoring.rendering.subject import ServedVersion, Subject
 from registry.releases.plans import notes
@@ -27,7 +27,7 @@ FAILED_PERCENT = 25
 
 
 def render(name, environment="", **options):
-    rendering = monitoring.find(name)
+    rendering = find(name)
     assert rendering is not None
     return "".join(rendering.write(designs.iter_subjects("", environment, **options)))
 

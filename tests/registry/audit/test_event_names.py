@@ -8,14 +8,11 @@ import pytest
 
 import registry
 from registry.audit import event_names, webhook_queue
+from tests.source_modules import list_service_files
 
 HOME = Path(registry.__file__).parent
-DEAD_LETTERS = HOME / "dead_letters"
-DEAD_LETTER_FOLDERS = ("", "collection", "connecting", "content", "edits", "redrives")
-SERVICES = [
-    *(HOME / "services").rglob("*.py"),
-    *(path for folder in DEAD_LETTER_FOLDERS for path in (DEAD_LETTERS / folder).glob("*.py")),
-]
+WITHOUT_SERVICES = ("dead_letters/decoding/*", "dead_letters/failure_headers/*")
+SERVICES = [path for path in list_service_files() if not any(map(path.match, WITHOUT_SERVICES))]
 PLACES = [*SERVICES, HOME / "admin.py", HOME / "models" / "audit.py"]
 WITHOUT_EVENTS = {
     "event_names.py",
