@@ -3,7 +3,7 @@
 from django.urls import path, register_converter
 
 from api import about, audit, converters, directions, me, openapi, problems, search
-from api.authoring import attachments, descriptions, findings, records, schemas, signatures
+from api.authoring import attachments, findings, records, schemas, signatures
 from api.catalog import topics
 from api.change_sets import change_sets
 from api.configuration import entries, files, personal_tokens
@@ -11,7 +11,7 @@ from api.dead_letters import letters
 from api.exporting import exports
 from api.file_deliveries import file_deliveries
 from api.guide import pages
-from api.importing import followed_sources, imports, plans, sheets
+from api.importing import descriptions, followed_sources, imports, plans, sheets
 from api.monitoring import (
     alerts,
     badge,

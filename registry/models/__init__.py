@@ -3,7 +3,6 @@
 from .accounts.access import AccessPolicy
 from .accounts.people import Membership, Person, Team, filter_acting, filter_by_permission
 from .accounts.sign_in import AuthenticatorApp, FormerIdentity, Passkey, ProviderAnswer, RecoveryCode, SignIn
-from .accounts.tokens import Token
 from .audit import ChainCheckpoint, ChainHead, Event
 from .authoring.attachments import AttachedFile
 from .authoring.descriptions import Description, FollowedSource, ReferenceEntry
@@ -81,4 +80,5 @@ from .review.reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES
 from .review.threads import Comment, CommentVersion, PendingComment, Thread, ViewedSection, Visit
 from .review.versions import Version, find_version, to_version
 from .set_up import Organisation, ReviewMode
+from .tokens import Token
 from .withholding import Withholding

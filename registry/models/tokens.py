@@ -6,9 +6,9 @@ from django.db import models
 from django.db.models import Q
 from django.utils import timezone
 
-from ..catalog import Environment, System
-from ..checks import SHA256
-from .people import Person
+from .accounts.people import Person
+from .catalog import Environment, System
+from .checks import SHA256
 
 
 class Token(models.Model):
