@@ -9,7 +9,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.requests import PageRequest
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.support import shortening
 
 register = template.Library()

@@ -25,7 +25,7 @@ from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.accounts import passkeys, passwords, second_factors, sessions
 from registry.accounts import single_sign_on as provider
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
 from registry.support.errors import NotAllowed
 

@@ -15,7 +15,7 @@ from console.integration import subject
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import corrections
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import Integration, locks
 from registry.support.errors import Conflict
 

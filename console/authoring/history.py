@@ -19,7 +19,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.access.signers import list_awaited_signers
 from registry.authoring import revisions
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import DraftAside, Environment, Integration, Revision, Version

@@ -24,7 +24,7 @@ from registry.access import permissions
 from registry.authoring import labels, providers, starting
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality

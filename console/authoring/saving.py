@@ -6,7 +6,7 @@ from typing import Any
 
 from registry.authoring import revisions
 from registry.design.merge import MergeResult, Side, merge
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import documents
 from registry.document.sealing import seal, unseal
 from registry.models import Person, Revision

@@ -18,7 +18,7 @@ from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, TextField
 from console.requests import PageRequest, View
 from registry.authoring import revisions
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding
 from registry.models import Integration, Revision

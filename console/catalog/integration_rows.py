@@ -10,7 +10,7 @@ from console.catalog.dependencies import Dependency
 from console.catalog.states import State, States, decide_without_flows
 from console.lists.flow_lines import render_sentence
 from registry.design.flow_sentences import FlowSentence, Route, describe_flows
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.exporting.maps import Agreement
 from registry.exporting.maps.graph import max_criticality
 

@@ -10,7 +10,7 @@ from django.utils.safestring import SafeString
 
 from console.catalog.dependencies import Dependency, list_dependencies
 from console.templatetags.cards import MARKS
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.exporting.maps import Agreement
 from registry.models import Integration
 from registry.monitoring import outages

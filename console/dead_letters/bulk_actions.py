@@ -22,7 +22,7 @@ from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import DeadLetterGroup, DeadLetterSource, Person
 from registry.models.dead_letters.letters import IS_POSSIBLE_DUPLICATE
 from registry.support.errors import DomainError, Invalid, NotAllowed

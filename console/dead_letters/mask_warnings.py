@@ -2,7 +2,7 @@
 
 from registry.access import permissions
 from registry.dead_letters.content import mask_check
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import DeadLetterSource, Person
 
 

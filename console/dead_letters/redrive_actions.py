@@ -17,7 +17,7 @@ from console.forms.form_pages import FormData
 from console.requests import PageRequest, View
 from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs, waves
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import DeadLetter, Person, RedriveJob
 from registry.support.errors import DomainError
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from registry.dead_letters.redrives.checks import LOST_FAILURES, Check
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 
 
 @dataclass(slots=True)

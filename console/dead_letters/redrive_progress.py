@@ -13,7 +13,7 @@ from registry.dead_letters.redrives import differences, messages, stored_selecto
 from registry.dead_letters.redrives.jobs import WAVES, Progress
 from registry.dead_letters.redrives.results import Result, describe_return_time
 from registry.dead_letters.redrives.route import is_few
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import DeadLetterSource, RedriveJob
 from registry.support.errors import Invalid
 

@@ -9,7 +9,7 @@ from typing import Any
 from django import forms
 from django.utils.choices import flatten_choices
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 
 ETAG = "etag"
 UNSHOWN = "unshown"

@@ -31,7 +31,7 @@ from registry import importers
 from registry.access import permissions
 from registry.authoring import labels, revisions, uploads, verdicts
 from registry.catalog import entries
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check, merge_equal_findings

@@ -25,7 +25,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import uploads
 from registry.design.merge import Conflict
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.writing.essentials import CHOICES, Essentials
 from registry.importers.reading import encodings
 from registry.importing import (

@@ -21,7 +21,7 @@ from console.importing.imports import PasteForm, render_expired
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import uploads
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.document.sheet_editor import load_editor
 from registry.importers.sheets import SHEETS
 from registry.importers.sheets.assignments import (

@@ -6,7 +6,7 @@ from typing import Any
 from django.urls import reverse
 
 from console.notifications import notices
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.inbox import task_mails
 from registry.inbox.action_rows import NEWS, ActionRow, get_page
 from registry.inbox.pending_rows import MAX_ROWS

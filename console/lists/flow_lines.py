@@ -8,7 +8,7 @@ from django.utils.safestring import SafeString
 from registry.design.flow_sentences import EVENTS, SAGA, FlowSentence, Route, describe_flows
 from registry.design.flows import trace_flow, trace_message, trace_parties
 from registry.design.needs import POSSIBLE_READER
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import labels
 from registry.document.templatetags.basics import NOT_STATED
 from registry.models.authoring.integration_columns import Link

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_ms
 from registry.design.record.error_rows import ErrorRow

@@ -19,7 +19,7 @@ from registry.access import permissions
 from registry.delivery.document import compile_settings, extract_served_part
 from registry.delivery.overrides import narrow_to_environment
 from registry.delivery.reports import COUNTERS
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import SECTIONS
 from registry.document.pictures import policy_picture
 from registry.models import Alert, Environment, Integration, Override, Person, Release

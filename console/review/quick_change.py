@@ -28,7 +28,7 @@ from registry.authoring import across, revisions
 from registry.delivery import repeated_writes
 from registry.delivery.override_fitting import follow_operations
 from registry.delivery.overrides import apply_patch, patch_design, to_design_patch
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord, documents
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS

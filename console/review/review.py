@@ -26,7 +26,7 @@ from registry.access.permissions import RoleOffer
 from registry.access.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
 from registry.authoring import across, consumers, verdicts
 from registry.design.diff.kept_values import list_kept_values
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import (

@@ -21,7 +21,7 @@ from registry.access.permissions import RoleOffer
 from registry.accounts.identities import Identity
 from registry.authoring import consumers
 from registry.delivery import repeated_writes
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.models import Environment, Integration, PendingPromotion, Person, Review, Role, SignOff
 from registry.releases.forecasts import forecast_approval

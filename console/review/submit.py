@@ -23,7 +23,7 @@ from registry.access.signers import list_signers
 from registry.authoring import across, consumers, readiness, revisions, verdicts
 from registry.delivery import repeated_writes
 from registry.design.diff.kept_values import list_kept_values
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.design.record.message_retries import list_new_order_sentences
 from registry.design.rules.completeness import ABSENCE_RULES

@@ -19,7 +19,7 @@ from console.forms.form_pages import FormData
 from console.integration import discussion, subject
 from console.requests import PageRequest, View
 from console.templatetags.signing import render_own_points
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.document import safety

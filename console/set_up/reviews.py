@@ -19,7 +19,7 @@ from console.forms.form_pages import FormData, Link
 from console.requests import PageRequest
 from console.set_up.forms import MODE_DESCRIPTIONS, ReviewModeForm, ReviewPeriodsForm, RulesForm, ShortReview
 from registry.access import permissions
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
 from registry.set_up import organisation
 from registry.signing import requirements

@@ -12,7 +12,7 @@ from registry.authoring import descriptions_aside, putting_aside, revisions
 from registry.delivery.differences import SettingChange, find_lost
 from registry.design import merge, secret_text
 from registry.design.diff import compare
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord, documents
 from registry.design.withheld_text import MARKER
 from registry.models import (

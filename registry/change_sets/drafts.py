@@ -10,7 +10,7 @@ from registry.delivery import repeated_writes
 from registry.design.change_sets.edits import DoesNotFit
 from registry.design.change_sets.stored import Preview
 from registry.design.change_sets.summaries import summarize
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record.findings import Finding, Severity
 from registry.design.writing import essentials
 from registry.importers.text_settings import list_text_settings

@@ -13,7 +13,7 @@ from registry.accounts.identities import Identity
 from registry.change_sets import runs
 from registry.change_sets.effects import describe_forecast
 from registry.design.change_sets.summaries import Summary
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.findings import Severity
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Delegation, Person, Review, Role, SignOff, Thread
 from registry.releases.forecasts import forecast_approvals

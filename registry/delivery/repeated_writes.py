@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 
 from registry.design.diff.matching import match
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.operation_policies import format_pattern, list_ordinary_operations, list_own_policies

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from .flows import Flow
-from .quantities.plurals import join_words
+from .phrases import join_words
 
 VERBS = {"call": "calls", "message": "sends to", "undirected": "exchanges with"}
 EVENTS = "Events"

@@ -6,7 +6,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from .quantities.plurals import join_words
+from .phrases import join_words
 
 MASK = "[secret removed]"
 MAX_PLACES = 5

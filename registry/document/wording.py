@@ -5,7 +5,7 @@ import re
 from registry.catalog.catalog_names import MODELS
 from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import CircuitBreaker
 from registry.design.record.repeats import is_safe_by_nature

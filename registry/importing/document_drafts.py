@@ -10,7 +10,7 @@ from django.db.models import Q
 
 from registry.access import permissions
 from registry.authoring import attachments, integrations, revisions, starting, uploads
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.design.record.system_names import SystemNames

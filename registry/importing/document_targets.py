@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from registry.access import permissions
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.importing.document_batches import ROLES, Outline
 from registry.models import Integration, Person, Revision, System
 from registry.support.names import derive_slug

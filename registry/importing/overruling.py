@@ -6,7 +6,7 @@ from typing import Any
 from registry import importers
 from registry.authoring import starting
 from registry.design import skeletons
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import documents, labels, protocols
 from registry.design.record.system_names import SystemNames
 from registry.design.writing.renames import rename_systems

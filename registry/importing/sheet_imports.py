@@ -11,7 +11,7 @@ from registry.access import permissions
 from registry.authoring import descriptions, integrations, labels, lifecycle, many_integrations, revisions, uploads
 from registry.catalog import entries, taken_names
 from registry.design.attached_files import compute_digest
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.findings import Problem
 from registry.importers import sheets
 from registry.importers.sheets import NewIntegration, SheetContents

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from django.db.models import Q
 
 from registry.access import permissions
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.importers.sheets import SheetContents
 from registry.models import Event, Integration, Person, Revision
 from registry.models.authoring import stages

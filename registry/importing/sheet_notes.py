@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.importers.coercion import to_line
 from registry.importers.sheets import SheetContents
 from registry.importers.sheets.assignments import (

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from django.db.models import Count, Min, Q
 from django.utils import timezone
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.inbox.action_rows import DUE, LATE, Task, TaskKind
 from registry.models import ChangeSet, Person, Review
 from registry.support.page_paths import build_path

@@ -1,6 +1,6 @@
 """What the notice of each kind of task says."""
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.inbox.action_rows import Task, TaskKind
 from registry.models import ChangeSet, Comment, Integration, Person, RedriveJob, Review
 from registry.notifications import briefings, redrive_notices, review_notices

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.field_names import name_path
 from registry.inbox import change_set_tasks, problem_rows, upkeep_tasks
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, TaskKind, get_page

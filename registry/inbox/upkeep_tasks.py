@@ -6,7 +6,7 @@ from typing import Any
 from django.db.models import OuterRef, QuerySet, Subquery
 
 from registry.access import permissions
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, Task, TaskKind
 from registry.inbox.pending_rows import MAX_ROWS
 from registry.models import (

@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import Release
 from registry.models.releases.instances import REPORT_EVERY_SECONDS
 from registry.telemetry.current import WINDOW_S

@@ -9,7 +9,7 @@ from django.db.models import OuterRef, Subquery
 from django.utils import timezone
 
 from registry.delivery.features import LAST_REPORT
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import Instance
 from registry.models.monitoring.traffic import ProcessTotal
 from registry.models.releases.instances import REPORT_EVERY_SECONDS

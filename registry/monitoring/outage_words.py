@@ -1,6 +1,6 @@
 """The words for an outage. Its card, the inbox and its mail all use them."""
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import Release
 from registry.monitoring.outages import Caller, Outage
 

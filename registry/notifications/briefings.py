@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from django.db.models import OuterRef, Subquery
 
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.field_names import name_path
 from registry.models import Comment, Integration, System, Thread

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from django.utils import timezone
 
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record.contracts import Deprecation
 from registry.models import (
     ChangeSet,

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from django.db import transaction
 
 from registry.access import permissions, scoping
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.models import Person, RedriveJob, filter_by_permission
 from registry.notifications import briefings
 from registry.notifications.notices import notify

@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from registry.access import scoping
 from registry.design.diff import Verdict
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import (
     Contribution,
     Environment,

@@ -10,7 +10,7 @@ from registry.access.signers import Candidates, choose_signers, get_signed_ids, 
 from registry.design.change_sets.summaries import Line, Summary, summarize
 from registry.design.diff import Verdict
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
 from registry.notifications import briefings

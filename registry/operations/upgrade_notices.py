@@ -6,7 +6,7 @@ from typing import Any
 from django.db import transaction
 
 from registry.design.alerts.routes import CHANNELS, plan_alerts
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import DeadLetterSource, HouseRule, OutboxMessage, Person, filter_by_permission
 from registry.monitoring import designs
 from registry.notifications.notices import notify

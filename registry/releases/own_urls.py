@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from django.utils import timezone
 
 from registry.design.diff.matching import match
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord
 from registry.models import Integration, sql
 from registry.models.releases.instances import SILENT_AFTER

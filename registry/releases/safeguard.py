@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.design.alerts.routes import plan_alerts
 from registry.design.alerts.signals import SIGNALS, SYNTHETIC_CHECK
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import Alert, Release, locks
 from registry.models.monitoring import history, minutes
 from registry.models.monitoring.alerts import REPEATED_WITHIN

@@ -4,7 +4,7 @@ import hashlib
 from functools import lru_cache
 
 from registry.delivery.document import compile_settings
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.models import Environment

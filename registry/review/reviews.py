@@ -14,7 +14,7 @@ from registry.audit import events
 from registry.authoring import descriptions, review_dates, revisions, verdicts
 from registry.authoring.revisions import format_subject
 from registry.design.diff import compare
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Problem, Severity
 from registry.models import (

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_ms
 from registry.design.record.policy import FALLBACK_TIMEOUTS_MS, Policy, RateLimit

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Self
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.durations import format_ms
 
 from .summary import Buckets

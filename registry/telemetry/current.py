@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 from enum import StrEnum
 from typing import Any
 
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 
 from .expired_timeouts import Timeout, describe_timeouts
 from .summary import NEAR_TIMEOUT

@@ -2,7 +2,7 @@
 
 import math
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.durations import format_ms
 
 from .summary import Range, Summary

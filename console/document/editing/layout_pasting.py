@@ -16,7 +16,7 @@ from console.document.editing.pasting import (
     list_some,
     settle_lacking_rows,
 )
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.findings import InvalidRecord
 from registry.document.inputs import typed_values
 from registry.document.nodes import Node

@@ -12,7 +12,7 @@ from console.document.editing.columns import Column, parse_cell, parse_header
 from registry.catalog.catalog_names import MODELS
 from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec, get_column_specs
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import labels
 from registry.design.record.error_rows import ErrorRow
 from registry.design.row_order import does_order_matter

@@ -7,7 +7,7 @@ from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
 from registry.dead_letters.trends import DAY, LEVEL_HOURS, Level, Trend
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.support.ages import format_age
 
 STEP = 4

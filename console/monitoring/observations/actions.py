@@ -19,7 +19,7 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.models import Integration, NameRule, Observation, Person, System, paginate
 from registry.monitoring.observations import adopting, drafts, name_rules
 from registry.monitoring.observations.entries import accept as accept_entry

@@ -7,7 +7,7 @@ from typing import Any
 from django.utils.text import Truncator
 
 from console.forms.form_pages import Link
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import DeadLetterSource, Environment, Integration
 from registry.models.monitoring.health import ALL_ENVIRONMENTS
 from registry.models.monitoring.owners import load_owners

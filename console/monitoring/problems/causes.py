@@ -6,7 +6,7 @@ from typing import Any
 from django.db.models import Count, Min, Q
 from django.urls import reverse
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.rules import RULES
 from registry.inbox.action_rows import DISCUSSION, NEWS, ActionRow
 from registry.models import IndexedParty, SurveyFinding, System

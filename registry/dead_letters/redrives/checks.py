@@ -13,7 +13,7 @@ from registry.dead_letters.connecting.readers import Audience, OtherReader
 from registry.dead_letters.redrives.destination_plans import DestinationPlan
 from registry.dead_letters.redrives.round_trip import RoundTrip
 from registry.dead_letters.redrives.route import Route, is_few
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record.base import spell_duration
 from registry.models import DeadLetterSource
 from registry.models.monitoring.messages import load_running_consumers

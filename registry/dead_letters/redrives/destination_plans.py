@@ -22,7 +22,7 @@ from registry.dead_letters.redrives import differences, holds, messages, targets
 from registry.dead_letters.redrives.holds import Hold
 from registry.dead_letters.redrives.route import Clause, Route, is_few, load_route
 from registry.dead_letters.redrives.selector import Selector, limit_duration
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.releases.board import Breaker

@@ -9,7 +9,7 @@ from django.db.models import Count, QuerySet
 from registry.dead_letters.redrives import holds
 from registry.dead_letters.redrives.destination_plans import MAX_LETTERS, DestinationPlan
 from registry.dead_letters.redrives.holds import Hold
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import DeadLetter
 from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY, IS_POSSIBLE_DUPLICATE
 

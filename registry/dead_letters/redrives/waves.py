@@ -13,7 +13,7 @@ from registry.dead_letters.brokers.receipts import Evidence
 from registry.dead_letters.redrives import jobs, results, skipped_envelopes
 from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_AWAITED, IS_TAKEN, QUIET_SECONDS
 from registry.support.errors import Conflict

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
-from ..quantities.plurals import format_count, join_words
+from ..phrases import format_count, join_words
 from ..record import DesignRecord
 from ..record.base import spell_duration, to_seconds
 from ..record.monitoring import NO_ALERTS, Metric

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
-from ..quantities.plurals import join_words
+from ..phrases import join_words
 from ..record import DesignRecord
 from ..record.monitoring import AlertRoute
 from .listing import Alert, Omission, format_decimal, list_alerts

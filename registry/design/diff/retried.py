@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from ..quantities.plurals import join_words
+from ..phrases import join_words
 from ..record import DesignRecord
 from ..record.contracts import Contract
 from ..record.policy import Retry

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..quantities.plurals import join_words
+from ..phrases import join_words
 from ..record.findings import Finding, Repair
 from .base import RULES
 

@@ -1,6 +1,6 @@
 """Says where the error table overrules a retry list, and changes the table so that the list is true."""
 
-from ..quantities.plurals import join_words
+from ..phrases import join_words
 from ..record.contracts import Contract
 from ..record.error_rows import ASK_FOR_RETRY, FORBID_RETRY, ErrorRow
 from ..record.policy import Retry

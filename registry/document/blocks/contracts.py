@@ -3,7 +3,7 @@
 import re
 from dataclasses import replace
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord, labels
 from registry.design.record.findings import Problem
 from registry.design.record.graphql_errors import FAILED_MARK, counts_as_failed

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from registry.catalog.catalog_names import find_slugs
 from registry.design.definitions.graphql_operations import derive_name, list_graphql_operations
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.derived_values import list_named_operations
 from registry.design.record.findings import Problem

@@ -5,7 +5,7 @@ import re
 from django.utils.html import escape, format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.document.changes.alignment import Budget, align
 from registry.document.comparing.marking import mark_texts
 

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 
 from . import UnreadableText
 from .tables import PREFIX, Table, compute_checksum

@@ -1,7 +1,7 @@
 """Draws the attempts of a message that always fails. No record says how long one takes, so each is only a mark."""
 
 from registry.design.diff.matching import partition
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.durations import format_ms
 from registry.design.record.topics import MessageRetry, Topic

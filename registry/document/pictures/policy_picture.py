@@ -7,7 +7,7 @@ from registry.delivery.repeated_writes import has_retries
 from registry.design.definitions.graphql_operations import find_graphql_operation, list_graphql_operations
 from registry.design.diff.matching import match
 from registry.design.diff.worst_cases import compute_first_failure_ms
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record import DesignRecord, addresses, repeats
 from registry.design.record.contracts import Contract, Operation
 from registry.design.record.durations import format_ms

@@ -8,7 +8,7 @@ from bs4 import BeautifulSoup
 from bs4.element import PageElement, Tag
 
 from registry.design.definitions.bodies import WITH_JSON, get_body
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.notes import Note
 from registry.document.document_view import DocumentView

@@ -9,7 +9,7 @@ from typing import Any
 from django.db.models import F
 
 from registry.delivery.document import compile_settings
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord, labels
 from registry.design.record.contracts import Contract
 from registry.design.record.operation_policies import is_found_by_name

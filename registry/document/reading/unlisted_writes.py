@@ -3,7 +3,7 @@
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record.operation_policies import guards_unlisted_write
 from registry.document.comparing import folding
 from registry.document.document_view import DocumentView

@@ -8,7 +8,7 @@ from django.utils.html import conditional_escape, format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
 from registry.design.alerts.routes import format_receivers
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import labels
 from registry.design.record.durations import UNIT_MS, format_amount
 from registry.document import icons

@@ -5,7 +5,7 @@ from typing import Any
 
 from django.core.management.base import CommandParser
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.management.age_option import add_age
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors

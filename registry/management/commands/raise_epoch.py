@@ -9,7 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.dead_letters.redrives import recovery
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.management.base import RegistryCommand
 from registry.models import Person
 from registry.releases import releases

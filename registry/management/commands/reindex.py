@@ -4,7 +4,7 @@ import time
 from argparse import ArgumentParser
 from typing import Any
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, SearchEntry, SearchWord, System, Team
 from registry.search import search_entries

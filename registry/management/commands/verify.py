@@ -5,7 +5,7 @@ from typing import Any
 
 from django.core.management.base import CommandError, CommandParser
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.management.base import RegistryCommand
 from registry.models import Release, Review
 from registry.review import verification

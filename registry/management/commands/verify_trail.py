@@ -6,7 +6,7 @@ from typing import Any
 from django.core.management.base import CommandError, CommandParser
 
 from registry.audit import integrity
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 from registry.operations import audit_archives

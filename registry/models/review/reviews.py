@@ -13,7 +13,7 @@ from django.db import models
 from django.db.models import Case, CharField, Exists, F, OuterRef, Q, Value, When
 from django.utils import timezone
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents
 from registry.design.record.upgrades import FORMAT, upgrade
 from registry.migrations._defaults import build_default_requirement

@@ -6,7 +6,7 @@ from datetime import timedelta
 from django.utils import timezone
 from django.utils.text import capfirst
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.models import DeadLetterSource, DisruptionWatch
 from registry.monitoring import queue_states
 from registry.monitoring.disruptions.symptoms import Kind, State, Symptom

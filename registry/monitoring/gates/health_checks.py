@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from django.db.models import Sum
 from django.utils import timezone
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record.derived_values import list_other_queues
 from registry.models import Alert, DeadLetterGroup, Environment, GroupHour, Integration, SyntheticCheck
 from registry.models.monitoring.alerts import REPEATED_WITHIN

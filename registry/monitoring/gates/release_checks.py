@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 from django.utils import timezone
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import Environment, Integration, LivePeriod, Revision
 from registry.monitoring import call_results
 from registry.monitoring.gates.call_proofs import Calls

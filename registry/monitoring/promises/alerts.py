@@ -9,7 +9,7 @@ from registry.design.alerts.misleading import find_mismatch
 from registry.design.alerts.routes import Plan, format_receivers, plan_alerts
 from registry.design.alerts.signals import SYNTHETIC_CHECK
 from registry.design.alerts.titles import build_title
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord
 from registry.models.monitoring.alerts import UNRELATED_TO_RELEASES
 from registry.monitoring.alerting import verdicts

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from django.utils import timezone
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord
 from registry.models import Person
 from registry.monitoring.promises import (

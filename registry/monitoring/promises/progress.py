@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from functools import partial
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord
 from registry.models.monitoring.messages import Postponement
 from registry.monitoring.promises.evidence import Evidence

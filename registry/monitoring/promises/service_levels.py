@@ -8,7 +8,7 @@ from functools import partial
 
 from registry.design.alerts.listing import format_decimal
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.durations import format_ms
 from registry.models.monitoring.health_points import BUDGET_WINDOW

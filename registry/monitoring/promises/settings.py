@@ -7,7 +7,7 @@ from functools import partial
 from registry.delivery import features
 from registry.delivery.uptake import GRACE_PERIOD
 from registry.design.diff.consequence import format_names
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.design.record import DesignRecord
 from registry.design.record.message_retries import find_contract_with_retries, list_retried_topics
 from registry.monitoring.promises.evidence import Evidence

@@ -7,7 +7,7 @@ from typing import Any
 
 from registry.audit import events
 from registry.delivery.rollouts import hash_instance_name
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record.documents import to_canonical_bytes
 from registry.file_deliveries import settling
 from registry.models import Override, PendingPromotion, Person, Release, ReleaseCounter, Rollout, ScheduledRelease

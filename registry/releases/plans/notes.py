@@ -8,7 +8,7 @@ from registry.delivery.differences import SettingChange
 from registry.delivery.overrides import narrow_to_environment
 from registry.design.alerts.changes import list_alert_changes
 from registry.design.alerts.routes import can_page_in, plan_alerts
-from registry.design.quantities.plurals import format_count, join_words
+from registry.design.phrases import format_count, join_words
 from registry.models import Environment, Override, ScheduledRelease
 from registry.releases.plans import obstacles, risks
 from registry.releases.plans.plan import Ending, Plan, build_overlay

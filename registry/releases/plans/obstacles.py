@@ -3,7 +3,7 @@
 from collections.abc import Collection
 from typing import NamedTuple
 
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.models import Environment, Integration, Revision, ScheduledRelease
 from registry.releases.plans import risks
 from registry.releases.plans.state import Action, EnvironmentState, State, Step

@@ -10,7 +10,7 @@ from typing import Any, Literal
 from registry.delivery.differences import Path, SettingChange, compare_settings
 from registry.delivery.document import compile_settings
 from registry.delivery.overrides import OverriddenRecord, apply_patch
-from registry.design.quantities.plurals import join_words
+from registry.design.phrases import join_words
 from registry.design.record import DesignRecord
 from registry.design.record.documents import to_canonical_bytes
 from registry.models import Environment, Override, Person, Revision, Rollout, ScheduledRelease

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 
 from ...record.base import format_duration
 from ...record.contracts import Contract

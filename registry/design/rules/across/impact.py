@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ...quantities.plurals import format_count, join_words
+from ...phrases import format_count, join_words
 from ...record.durations import format_ms
 from ...record.findings import MAX_OTHERS, RelatedPlace
 from .chains import LIMITLESS, Network, WorstChain

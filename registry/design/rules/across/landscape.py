@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Self
 
-from ...quantities.plurals import join_words
+from ...phrases import join_words
 from ...record.base import Part
 from ...record.findings import Severity
 from ..base import RULES, Rule, add, extract_help

@@ -2,7 +2,7 @@
 
 from decimal import Decimal
 
-from ...quantities.plurals import format_count
+from ...phrases import format_count
 from ...record.durations import format_ms, format_seconds
 from ...record.findings import Severity
 from ...record.policy import CircuitBreaker, Policy

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from ...quantities.plurals import format_count
+from ...phrases import format_count
 from ...record import DesignRecord, pointers
 from ...record.durations import format_ms
 from ...record.findings import Finding, Severity

@@ -3,9 +3,9 @@
 import itertools
 from decimal import Decimal
 
-from registry.design.quantities.plurals import format_count
+from registry.design.phrases import format_count
 
-from ...quantities.plurals import join_words
+from ...phrases import join_words
 from ...record import labels
 from ...record.contracts import Contract
 from ...record.durations import format_ms, format_waits

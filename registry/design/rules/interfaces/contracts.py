@@ -4,7 +4,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 
-from ...quantities.plurals import join_words
+from ...phrases import join_words
 from ...record import DesignRecord, labels, pointers
 from ...record.base import Part, format_duration, to_seconds
 from ...record.contracts import Authentication, BaseUrl, Contract, Operation

@@ -3,7 +3,7 @@
 import re
 from decimal import Decimal
 
-from ...quantities.plurals import format_count
+from ...phrases import format_count
 from ...record import DesignRecord
 from ...record.base import format_duration, to_seconds
 from ...record.durations import format_ms

@@ -1,7 +1,7 @@
 """Whether an error row that asks for an alert has one."""
 
 from ...alerts.signals import REFUSED_CALLS, find_signal
-from ...quantities.plurals import join_words
+from ...phrases import join_words
 from ...record import DesignRecord, pointers
 from ...record.contracts import Contract
 from ...record.error_rows import ErrorRow
