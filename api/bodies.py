@@ -15,6 +15,7 @@ from rest_framework.request import Request
 
 from api.problems import ApiError
 from registry.design.definitions.files import find_codec
+from registry.design.phrases import lower_first
 from registry.design.record.characters import escape_hidden, is_plain
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted import parse_untrusted
@@ -64,7 +65,7 @@ def parse_body[Shape: BaseModel](request: Request, shape: type[Shape], *, max_si
     except ValidationError as error:
         details = error.errors(include_url=False, include_input=False, include_context=False)
         problems = [
-            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), _suggest_fix(shape, detail["loc"]))
+            Problem(".".join(map(str, detail["loc"])), lower_first(detail["msg"]), _suggest_fix(shape, detail["loc"]))
             for detail in shorten(details, 100, "errors")
         ]
         raise ApiError("invalid", errors=problems) from None
@@ -123,10 +124,6 @@ def to_utf8(request: HttpRequest, body: bytes) -> bytes:
         return body if codec == "utf-8" else body.decode(codec).encode()
     except UnicodeError:
         raise ApiError("malformed", f"The body is not {codec} text, as its Content-Type says.") from None
-
-
-def _lower_first(message: str) -> str:
-    return message[:1].lower() + message[1:]
 
 
 class VisibleJson(JSONRenderer):

@@ -20,6 +20,7 @@ from console.requests import PageRequest
 from registry.access import permissions, scoping
 from registry.authoring import labels
 from registry.authoring.labels import MAX_AT_ONCE, BulkOutcome
+from registry.design.phrases import keep_first
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Tag
 from registry.support.errors import Invalid
@@ -198,7 +199,6 @@ def _report_outcome(request: PageRequest, action: BulkAction, outcome: BulkOutco
         message += f" {outcome.unchanged:,} already had it."
     messages.add_message(request, messages.SUCCESS if outcome.changed else messages.INFO, message)
     if outcome.refused:
-        details = "; ".join(f"{integration.name} {reason}" for integration, reason in outcome.refused[:MAX_NAMES])
-        hidden_count = len(outcome.refused) - MAX_NAMES
-        suffix = f"; and {hidden_count:,} more" if hidden_count > 0 else ""
-        messages.warning(request, f"{len(outcome.refused):,} not changed: {details}{suffix}.")
+        reasons = [f"{integration.name} {reason}" for integration, reason in outcome.refused]
+        details = "; ".join(keep_first(reasons, MAX_NAMES, "and {} more"))
+        messages.warning(request, f"{len(outcome.refused):,} not changed: {details}.")

@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from registry.design.phrases import lower_first
 from registry.design.record import DesignRecord, labels, pointers
 from registry.design.record.base import Part
 from registry.design.record.documents import get_part_type
@@ -127,7 +128,7 @@ def _name_group(paths: tuple[str, ...], is_across: bool) -> str:
         return WHOLE_RECORD
     title = labels.format_field(section.removesuffix("[]"))
     inner = labels.format_field(below.split(".")[-1].removesuffix("[]"))
-    return f"{title}: {inner[:1].lower()}{inner[1:]}" if below else title
+    return f"{title}: {lower_first(inner)}" if below else title
 
 
 @functools.cache

@@ -8,6 +8,7 @@ from django.utils.safestring import SafeString
 
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
+from registry.design.phrases import join_first
 from registry.document.changes import lines, words
 from registry.document.changes.alignment import Budget
 from registry.document.changes.html import LineBudget, wrap_in
@@ -105,5 +106,5 @@ def _mark_body(diff: EditDiff, budget: Budget) -> SafeString:
 
 def _describe_hidden(paths: tuple[str, ...]) -> SafeString:
     first_paths = ", ".join(paths[:10])
-    suffix = f" and {len(paths) - 10:,} more" if len(paths) > 10 else ""
+    suffix = join_first(paths, 10).removeprefix(first_paths)
     return visible_text.add_badges(format_html("Another hidden value at <code>{}</code>{}.", first_paths, suffix))

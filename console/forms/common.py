@@ -5,6 +5,7 @@ from typing import Any
 
 from django import forms
 
+from registry.design.phrases import upper_first
 from registry.support.errors import DomainError, Invalid
 
 SLUG_HELP = "For URLs and files: lower-case letters, digits, dots and hyphens. It can't be changed later."
@@ -42,7 +43,7 @@ def add_form_errors(form: forms.BaseForm, error: DomainError) -> None:
     for problem in error.problems:
         name = problem.path.removeprefix("minimums.")
         name = getattr(form, "field_names", {}).get(name, name)
-        text = f"{problem.message[:1].upper()}{problem.message[1:]}. {problem.fix}"
+        text = f"{upper_first(problem.message)}. {problem.fix}"
         form.add_error(name if name in form.fields else None, text)
 
 

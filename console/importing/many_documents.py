@@ -25,7 +25,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import uploads
 from registry.design.merge import Conflict
-from registry.design.phrases import format_count, join_words
+from registry.design.phrases import format_count, join_words, keep_first
 from registry.design.writing.essentials import CHOICES, Essentials
 from registry.importers.reading import encodings
 from registry.importing import (
@@ -336,9 +336,7 @@ def _warn_of_text(request: PageRequest, rows: list[Row], run: ImportRun) -> None
 
 
 def _name_first(names: list[str]) -> str:
-    if len(names) > MAX_NAMED_FILES:
-        return join_words([*names[:MAX_NAMED_FILES], f"{len(names) - MAX_NAMED_FILES} more"])
-    return join_words(names)
+    return join_words(keep_first(names, MAX_NAMED_FILES))
 
 
 def _build_list_url(rows: list[Row]) -> str:

@@ -21,7 +21,7 @@ from console.importing.imports import PasteForm, render_expired
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.authoring import uploads
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, keep_first
 from registry.document.sheet_editor import load_editor
 from registry.importers.sheets import SHEETS
 from registry.importers.sheets.assignments import (
@@ -192,9 +192,7 @@ def show_outcome(request: PageRequest, run: ImportRun) -> HttpResponse:
     pages = _find_pages(request, run)
     messages.add_message(request, level, message, extra_tags="moved-in" if outcome["has_drafts"] and not pages else "")
     if left_out := outcome["left_out"]:
-        if len(left_out) > MAX_REPEATED:
-            left_out[MAX_REPEATED:] = [f"And {len(left_out) - MAX_REPEATED:,} more."]
-        messages.warning(request, " ".join(left_out))
+        messages.warning(request, " ".join(keep_first(left_out, MAX_REPEATED, "And {} more.")))
     if pages:
         return redirect("import-documents", pages.pk)
     if outcome["has_drafts"] or outcome["marked_count"] or outcome["retired_count"]:

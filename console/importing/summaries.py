@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from console.importing.outline import build_outline
+from registry.design.phrases import shorten_text
 from registry.design.record import DesignRecord, documents, labels
 from registry.design.record.findings import Finding, InvalidRecord, Severity
 from registry.importers import Folder, ImportResult, Note
@@ -69,7 +70,7 @@ def _quote_lines(places: list[tuple[str, int]], files: FileLines) -> Iterator[tu
     for file, number in places[:MAX_LINES_PER_REASON]:
         lines = files.get(file)
         text = lines[number - 1].strip() if number and number <= len(lines) else ""
-        yield number, text if len(text) <= MAX_LINE_LENGTH else f"{text[:MAX_LINE_LENGTH]}…", file
+        yield number, shorten_text(text, MAX_LINE_LENGTH + 1), file
 
 
 @dataclass(frozen=True, slots=True)

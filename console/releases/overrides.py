@@ -25,6 +25,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.delivery import attempt_timeouts, longer_waits, overridden_retries
 from registry.delivery.overrides import apply_patch, merge_patches, narrow_to_environment
+from registry.design.phrases import lower_first
 from registry.design.record.durations import format_ms
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.record.policy import Policy
@@ -283,7 +284,7 @@ def _handle_emergency(
         duration = ""
         if not plan.objection:
             end = describe_override_end(plan)
-            duration = f"This lasts {end[0].lower()}{end[1:]}. Then the approved settings apply again."
+            duration = f"This lasts {lower_first(end)}. Then the approved settings apply again."
         return {
             "title": f"{words.action} in {environment.name}",
             "lead": " ".join([explain_missing_instances(integration, environment), words.effect, duration]).strip(),

@@ -6,6 +6,7 @@ from typing import Any
 
 from console.integration import discussion
 from registry.access import scoping
+from registry.design.phrases import keep_first
 from registry.design.record.findings import RelatedPlace, Severity
 from registry.design.rules.completeness import ABSENCE_RULES
 from registry.document.document_view import DocumentView
@@ -81,6 +82,4 @@ def _name_blanks(view: DocumentView, findings: list[StoredFinding]) -> str:
         if not node.is_block and node.label not in labels:
             labels.append(node.label)
     names = [f"{block}: {', '.join(labels)}" if labels else block for block, labels in labels_by_block.items()]
-    if len(names) > MAX_BLOCKS:
-        names[MAX_BLOCKS:] = [f"{len(names) - MAX_BLOCKS} more blocks"]
-    return " · ".join(names)
+    return " · ".join(keep_first(names, MAX_BLOCKS, "{} more blocks"))

@@ -8,6 +8,7 @@ from prometheus_client import Counter
 
 from registry.accounts.counters import RateCounter
 from registry.audit import events
+from registry.design.phrases import format_count
 from registry.models import Person
 from registry.support.errors import NotAllowed
 
@@ -21,7 +22,7 @@ class TooManyAttempts(NotAllowed):
     def __init__(self, message: str, wait_seconds: float) -> None:
         self.wait_seconds = max(1, math.ceil(wait_seconds))
         minutes = math.ceil(self.wait_seconds / 60)
-        super().__init__(message, f"Wait {minutes} minute{'' if minutes == 1 else 's'} and try again.")
+        super().__init__(message, f"Wait {format_count(minutes, 'minute')} and try again.")
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,6 +12,7 @@ from django.contrib.auth.models import Group
 
 from registry.access import scoping
 from registry.accounts.identities import Identity
+from registry.design.phrases import shorten_text
 from registry.models import ProviderAnswer, Team
 from registry.support.errors import DomainError
 
@@ -105,4 +106,4 @@ def _flatten_claims(claims: dict[str, Any], prefix: str = "", depth: int = 1) ->
 
 def _clean_text(text: str, max_length: int) -> str:
     printable = "".join(character if character.isprintable() else " " for character in text[: max_length + 1])
-    return printable if len(printable) <= max_length else f"{printable[: max_length - 1]}…"
+    return shorten_text(printable, max_length)

@@ -13,6 +13,7 @@ from registry.access import permissions
 from registry.audit import events
 from registry.authoring import comparisons, indexing, revisions
 from registry.design.attached_files import compute_digest
+from registry.design.phrases import join_first, keep_first
 from registry.importers import Note
 from registry.importers.reading import archives
 from registry.importers.reference.entries import Entry, limit_entries
@@ -56,7 +57,7 @@ def save(draft: Revision, incoming: importers.Description, *, by: Person, remark
             "fingerprint": _compute_fingerprint(incoming),
             "secrets": incoming.locate_secrets(),
         },
-        notes=_limit_notes([*remarks, *_summarize_notes(incoming.left_out)]),
+        notes=keep_first([*remarks, *_summarize_notes(incoming.left_out)], MAX_NOTES, "And {} more."),
         comparison=comparisons.compare(previous, incoming) if previous else None,
         saved_by=by,
         saved_at=timezone.now(),
@@ -195,11 +196,6 @@ def _summarize_notes(notes: Iterable[Note]) -> list[str]:
     sentences = []
     for text, (first, *others) in by_text.items():
         place = ", ".join(filter(None, (first.file, f"line {first.line}" if first.line else "")))
-        suffix = f" and {len(others):,} more" if others else ""
-        sentences.append(f"{text} ({place}{suffix})" if place else text)
+        places = join_first([place], 1, total=1 + len(others))
+        sentences.append(f"{text} ({places})" if place else text)
     return sentences
-
-
-def _limit_notes(sentences: list[str]) -> list[str]:
-    rest = sentences[MAX_NOTES:]
-    return [*sentences[:MAX_NOTES], *([f"And {len(rest):,} more."] if rest else [])]

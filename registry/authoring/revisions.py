@@ -15,6 +15,7 @@ from registry.authoring.uploads import Source
 from registry.catalog import entries
 from registry.design import secret_text
 from registry.design.diff import compare
+from registry.design.phrases import shorten_text
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord
 from registry.design.record.upgrades import FORMAT
@@ -406,7 +407,7 @@ def _shorten(value: Any) -> str:
         return ""
     value = secret_text.change_texts(value, secret_text.mask_unfinished)
     text = value if isinstance(value, str) else documents.to_canonical_bytes(value).decode()
-    return text if len(text) <= MAX_LOGGED_VALUE_LENGTH else f"{text[: MAX_LOGGED_VALUE_LENGTH - 1]}…"
+    return shorten_text(text, MAX_LOGGED_VALUE_LENGTH)
 
 
 def _refuse_retired(integration: Integration) -> None:

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from django.db.models import Model, QuerySet
 
 from registry.catalog.dependents import DEPENDENTS
+from registry.design.phrases import join_first
 from registry.support.errors import Conflict
 
 MAX_NAMES = 20
@@ -34,7 +35,7 @@ class DeletionPlan:
         return hashlib.sha256(repr((self.saved_state, self.losses)).encode()).hexdigest()
 
     def describe_losses(self) -> list[str]:
-        return [f"{noun}: {_join_names(names)}" for noun, names in self.losses.items()]
+        return [f"{noun}: {join_first(names, MAX_NAMES)}" for noun, names in self.losses.items()]
 
     def add_loss(self, noun: str, names: Iterable[str]) -> None:
         if sorted_names := sorted(names):
@@ -42,7 +43,8 @@ class DeletionPlan:
 
     def block_if_used(self, noun: str, names: Iterable[str], fix: str) -> None:
         if sorted_names := sorted(names):
-            self.blockers.append(Blocker(f"{self.name} is in use by {noun}: {_join_names(sorted_names)}.", fix))
+            users = join_first(sorted_names, MAX_NAMES)
+            self.blockers.append(Blocker(f"{self.name} is in use by {noun}: {users}.", fix))
 
     def add_dependents(self, row: Model) -> None:
         for dependent in DEPENDENTS[type(row)]:
@@ -67,10 +69,3 @@ class DeletionPlan:
 
 def list_names(rows: QuerySet[Any], label: str) -> list[str]:
     return [str(name) for name in rows.order_by().values_list(label, flat=True).distinct()]
-
-
-def _join_names(names: list[str]) -> str:
-    first_names = ", ".join(names[:MAX_NAMES])
-    if len(names) > MAX_NAMES:
-        return f"{first_names} and {len(names) - MAX_NAMES:,} more"
-    return first_names

@@ -10,7 +10,7 @@ from registry.delivery import repeated_writes
 from registry.design.change_sets.edits import DoesNotFit
 from registry.design.change_sets.stored import Preview
 from registry.design.change_sets.summaries import summarize
-from registry.design.phrases import format_count, join_words
+from registry.design.phrases import format_count, join_words, keep_first
 from registry.design.record.findings import Finding, Severity
 from registry.design.writing import essentials
 from registry.importers.text_settings import list_text_settings
@@ -82,9 +82,7 @@ def _check(entry: ChangeSetEntry, draft: Revision, by: Person) -> None:
 
 
 def _describe_text_settings(quotations: list[str]) -> str:
-    examples = [f"“{truncate(quotation, 100)}”" for quotation in quotations[:MAX_SHOWN_SETTINGS]]
-    if len(quotations) > len(examples):
-        examples.append(f"{len(quotations) - len(examples)} more")
+    examples = keep_first([f"“{truncate(quotation, 100)}”" for quotation in quotations], MAX_SHOWN_SETTINGS)
     return (
         f"{format_count(len(quotations), 'setting')} stayed text, which services don't follow: {join_words(examples)}."
     )

@@ -15,6 +15,7 @@ from registry.design.change_sets import copying
 from registry.design.change_sets.stored import Recipe
 from registry.design.change_sets.summaries import SEPARATOR, summarize
 from registry.design.diff import Verdict
+from registry.design.phrases import join_first
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.field_names import rename_labels
 from registry.design.record.findings import Problem
@@ -133,9 +134,7 @@ def _suggest_title(before: DesignRecord, after: DesignRecord) -> str:
         title = f"Change “{name.rpartition(SEPARATOR)[2]}”"
     if first.provider:
         title += f" of {first.provider}"
-    if others:
-        title += f" and {len(others)} more"
-    return title
+    return join_first([title], 1, total=1 + len(others))
 
 
 def _find_neighbors(before: DesignRecord, after: DesignRecord) -> list[int]:

@@ -1,6 +1,6 @@
-"""A number with its noun, and several words as a list."""
+"""The small jobs of wording: counts, lists, shortened texts and first letters."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 
 def format_count(number: int, singular: str, plural: str = "") -> str:
@@ -15,3 +15,36 @@ def join_words(words: Iterable[object], conjunction: str = "and") -> str:
     if len(texts) < 2:
         return "".join(texts)
     return f"{', '.join(texts[:-1])} {conjunction} {texts[-1]}"
+
+
+def keep_first(texts: Sequence[str], limit: int, rest: str = "{} more", *, total: int | None = None) -> list[str]:
+    """`["A", "B", "3 more"]`. `rest` words the number of the others. Give the `total` if not all texts are loaded."""
+    first_texts = list(texts[:limit])
+    other_count = (len(texts) if total is None else total) - len(first_texts)
+    if other_count > 0:
+        first_texts.append(rest.format(f"{other_count:,}"))
+    return first_texts
+
+
+def join_first(names: Sequence[str], limit: int, *, total: int | None = None) -> str:
+    """`A, B`, or `A, B and 3 more`."""
+    kept = keep_first(names, limit, total=total)
+    if len(kept) > len(names[:limit]):
+        return join_words(kept)
+    return ", ".join(kept)
+
+
+def shorten_text(text: str, max_length: int) -> str:
+    """A text that is too long ends with `…`, which counts for the length."""
+    if len(text) <= max_length:
+        return text
+    return f"{text[: max_length - 1]}…"
+
+
+def upper_first(text: str) -> str:
+    """Unlike `str.capitalize`, this leaves the other letters as they are."""
+    return text[:1].upper() + text[1:]
+
+
+def lower_first(text: str) -> str:
+    return text[:1].lower() + text[1:]

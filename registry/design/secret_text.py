@@ -6,7 +6,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from .phrases import join_words
+from .phrases import join_words, keep_first
 
 MASK = "[secret removed]"
 MAX_PLACES = 5
@@ -117,9 +117,7 @@ def list_secret_lines(content: bytes) -> list[int]:
 
 def join_places(places: list[str]) -> str:
     """Return the first places that have a secret, in words."""
-    if len(places) > MAX_PLACES:
-        places = [*places[:MAX_PLACES], f"{len(places) - MAX_PLACES:,} more"]
-    return join_words(places) if places else ""
+    return join_words(keep_first(places, MAX_PLACES))
 
 
 def mask_unfinished(text: str, replacement: str = MASK) -> str:

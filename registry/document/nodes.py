@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from registry.design.phrases import lower_first
 from registry.design.record import DesignRecord
 from registry.design.record.field_names import find_name, spell_path
 from registry.design.record.findings import Problem
@@ -126,7 +127,7 @@ class Node(AnsweredNode):
         row = self.parent if self.index is None else self
         if row is None or row.index is None or row.is_block:
             return f"{self.block_path}, {self.label_in_block}"
-        name = row.label if row is self else f"{self.label} of {row.label[0].lower()}{row.label[1:]}"
+        name = row.label if row is self else f"{self.label} of {lower_first(row.label)}"
         if row.parent and row.parent.is_block:
             return self._add_contract(name)
         return f"{self.block_path}, {name}"

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from registry.design.flows import trace_contract
+from registry.design.phrases import keep_first
 from registry.design.record import DesignRecord, labels
 from registry.design.record.base import format_duration
 from registry.design.record.contracts import Contract
@@ -327,7 +328,7 @@ def _bundle(channels: list[Channel]) -> Channel:
         return first
     names = [channel.name for channel in channels]
     if len(names) > MAX_SINGLE_CHANNELS:
-        names[MAX_SINGLE_CHANNELS - 1 :] = [f"and {len(names) - MAX_SINGLE_CHANNELS + 1} more"]
+        names = keep_first(names, MAX_SINGLE_CHANNELS - 1, "and {} more")
     links = tuple(replace(link, lines=()) if link.is_stated else link for link in first.links)
     is_shared = all(channel.dead_letter == first.dead_letter for channel in channels)
     title = f"{len(channels)} {first.kind}s"

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, keep_first
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.record.durations import format_seconds
@@ -227,7 +227,7 @@ class _Drawing:
         chain = (link.service.key, *policies, key)
         is_left = side == "consumer"
         word = "publish" if link.publishes else "consume"
-        above = link.lines if len(link.lines) < 3 else (link.lines[0], f"and {len(link.lines) - 1} more")
+        above = link.lines if len(link.lines) < 3 else tuple(keep_first(link.lines, 1, "and {} more"))
         keys = chain if is_left else tuple(reversed(chain))
         self.strands.append(_Strand(row, keys, is_left == link.publishes, above, word, "is-message"))
 

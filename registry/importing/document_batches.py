@@ -12,6 +12,7 @@ from django.db.models import QuerySet
 from registry.access import permissions, withholding
 from registry.authoring import uploads
 from registry.catalog.catalog_names import find_slugs
+from registry.design.phrases import keep_first
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import essentials
@@ -205,6 +206,4 @@ def _list_limiting_words(imported: ImportResult) -> list[str]:
 
 
 def _cut_list(texts: list[str]) -> list[str]:
-    if len(texts) <= MAX_REMARKS:
-        return texts
-    return [*texts[:MAX_REMARKS], f"And {len(texts) - MAX_REMARKS:,} more. Import it on its own to see all."]
+    return keep_first(texts, MAX_REMARKS, "And {} more. Import it on its own to see all.")

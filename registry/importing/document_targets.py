@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from registry.access import permissions
-from registry.design.phrases import join_words
+from registry.design.phrases import join_words, keep_first
 from registry.importing.document_batches import ROLES, Outline
 from registry.models import Integration, Person, Revision, System
 from registry.support.names import derive_slug
@@ -116,8 +116,7 @@ def _name_targets(targets: Iterable[Target]) -> str:
 
 
 def _name_first(names: Sequence[str]) -> str:
-    more = [f"{len(names) - MAX_NAMED} more"] if len(names) > MAX_NAMED else []
-    return join_words([*names[:MAX_NAMED], *more])
+    return join_words(keep_first(names, MAX_NAMED))
 
 
 class _NameIndex:

@@ -3,6 +3,7 @@
 from django.db.models import Q, QuerySet
 
 from registry.design.diff import compare
+from registry.design.phrases import join_first
 from registry.design.record import documents
 from registry.importers.record_files import RecordFile
 from registry.models import Contribution, Event, Integration, Person, Revision
@@ -30,11 +31,10 @@ def describe_undone_changes(integration: Integration, file: RecordFile, *, by: P
             paths.append(change.path)
     if not paths:
         return ""
-    more = f" and {len(paths) - MAX_PATHS} more" if len(paths) > MAX_PATHS else ""
     age = "is older than" if file.base else "has no base, so it may be older than"
     return (
         f"The file {age} version {in_force.version}, and would undo its change of"
-        f" {', '.join(paths[:MAX_PATHS])}{more}. Make that change in the file too."
+        f" {join_first(paths, MAX_PATHS)}. Make that change in the file too."
         f' If you mean to undo it, write base: "{in_force.content_hash[:BASE_LENGTH]}".'
     )
 

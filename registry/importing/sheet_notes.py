@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, join_first, keep_first
 from registry.importers.coercion import to_line
 from registry.importers.sheets import SheetContents
 from registry.importers.sheets.assignments import (
@@ -88,7 +88,7 @@ def list_notes(contents: SheetContents, owners: Mapping[str, str | None]) -> lis
         if slug in owners and system.get("team") not in (None, "", owners[slug]):
             slugs.append(slug)
     if slugs:
-        names = ", ".join(slugs[:MAX_PLACES]) + (f" and {len(slugs) - MAX_PLACES:,} more" if slugs[MAX_PLACES:] else "")
+        names = join_first(slugs, MAX_PLACES)
         notes.insert(
             0, f"The file names another team for {names}. An import doesn't change existing systems: edit them."
         )
@@ -96,6 +96,5 @@ def list_notes(contents: SheetContents, owners: Mapping[str, str | None]) -> lis
 
 
 def _format_places(repeated_places: Iterable[FilePosition]) -> str:
-    places = list(dict.fromkeys(repeated_places))
-    suffix = f"; and {len(places) - MAX_PLACES:,} more" if places[MAX_PLACES:] else ""
-    return "; ".join(map(str, places[:MAX_PLACES])) + suffix
+    places = [str(place) for place in dict.fromkeys(repeated_places)]
+    return "; ".join(keep_first(places, MAX_PLACES, "and {} more"))

@@ -9,7 +9,7 @@ from django.db.models import OuterRef, Subquery
 from django.utils import timezone
 
 from registry.delivery.features import LAST_REPORT
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, join_first
 from registry.models import Instance
 from registry.models.monitoring.traffic import ProcessTotal
 from registry.models.releases.instances import REPORT_EVERY_SECONDS
@@ -44,9 +44,7 @@ class LatestCalls:
         share = self.failed.total() / sum(self.calls[name] for name in failing)
         if share * sum(self.calls[name] for name in working) < MIN_EVIDENCE:
             return ""
-        names = ", ".join(failing[:MAX_NAMES])
-        if len(failing) > MAX_NAMES:
-            names += f" and {len(failing) - MAX_NAMES:,} more"
+        names = join_first(failing, MAX_NAMES)
         return (
             f"They only fail in {names}; {format_count(len(working), 'other instance works', 'other instances work')}."
         )

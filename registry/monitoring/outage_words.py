@@ -1,6 +1,6 @@
 """The words for an outage. Its card, the inbox and its mail all use them."""
 
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, keep_first
 from registry.models import Release
 from registry.monitoring.outages import Caller, Outage
 
@@ -77,8 +77,7 @@ def list_facts(outage: Outage) -> list[str]:
     """Return the card's facts as lines of a mail. They name other records, so they aren't for external people."""
     lines = [f"{name_outage(outage)} since {describe_start(outage)}. {' '.join(outage.causes)}"]
     changes = [f"{name_change(release)}, {describe_change(release)}" for release in reversed(outage.changes)]
-    if len(changes) > MAX_MAILED_CHANGES:
-        changes[MAX_MAILED_CHANGES:] = [f"and {len(changes) - MAX_MAILED_CHANGES:,} more"]
+    changes = keep_first(changes, MAX_MAILED_CHANGES, "and {} more")
     lines.append(f"What changed: {'; '.join(changes) or 'nothing was released'}.")
     lines.append(f"Who to call: {', '.join(filter(None, [name_contact(outage), outage.contact]))}")
     return lines

@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.audit import events
+from registry.design.phrases import lower_first
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 from registry.design.synthetic_requests import (
@@ -119,7 +120,7 @@ def start(
             record, contract, environment.slug, path, load_amqp_brokers().get(environment.pk, ())
         )
     except CannotCheck as error:
-        validator.add_error("path", str(error)[:1].lower() + str(error)[1:].rstrip("."), "Then start the check again.")
+        validator.add_error("path", lower_first(str(error)).rstrip("."), "Then start the check again.")
         validator.raise_if_invalid()
     now = timezone.now()
     earlier = locked_integration.synthetic_checks.filter(environment=environment, contract=contract).first()

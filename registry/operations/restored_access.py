@@ -2,6 +2,7 @@
 
 from datetime import datetime
 
+from registry.design.phrases import keep_first
 from registry.models import Person, Token
 
 MAX_LISTED = 50
@@ -34,7 +35,5 @@ def _describe_token(token: Token) -> str:
 
 
 def _format_list(heading: str, entries: list[str]) -> list[str]:
-    lines = [f"{heading}: {len(entries):,}", *(f"  {entry}" for entry in entries[:MAX_LISTED])]
-    if len(entries) > MAX_LISTED:
-        lines.append(f"  and {len(entries) - MAX_LISTED:,} more")
-    return lines
+    lines = [f"  {entry}" for entry in keep_first(entries, MAX_LISTED, "and {} more")]
+    return [f"{heading}: {len(entries):,}", *lines]

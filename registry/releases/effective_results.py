@@ -9,6 +9,7 @@ from typing import Any
 from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
 
+from registry.design.phrases import join_first
 from registry.design.record import DesignRecord, documents
 from registry.exporting import pact
 from registry.importers import junit
@@ -157,7 +158,7 @@ def _apply_failed_tests(results: dict[str, EffectiveResult], version: Version, t
 
 
 def summarize_names(first_name: str, count: int) -> str:
-    return f"{first_name} and {count - 1:,} more" if count > 1 else first_name
+    return join_first([first_name], 1, total=count)
 
 
 def _add_missing_hashes(rows: Sequence[ScenarioResult]) -> None:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from django.utils import timezone
 
 from registry.design.diff.matching import match
-from registry.design.phrases import join_words
+from registry.design.phrases import join_words, keep_first
 from registry.design.record import DesignRecord
 from registry.models import Integration, sql
 from registry.models.releases.instances import SILENT_AFTER
@@ -48,10 +48,7 @@ class OwnUrlUsers:
 
 
 def name_instances(names: Iterable[str], count: int) -> str:
-    labels = sorted(names)[:MAX_NAMED_INSTANCES]
-    if count > len(labels):
-        labels.append(f"{count - len(labels):,} more")
-    return join_words(labels)
+    return join_words(keep_first(sorted(names), MAX_NAMED_INSTANCES, total=count))
 
 
 def list_differing(integration: Integration, environment_slug: str) -> list[OwnUrlUsers]:

@@ -16,7 +16,7 @@ from console.document.editing.pasting import (
     list_some,
     settle_lacking_rows,
 )
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, keep_first
 from registry.design.record.findings import InvalidRecord
 from registry.document.inputs import typed_values
 from registry.document.nodes import Node
@@ -45,9 +45,8 @@ def paste_layout(start: Start, table: Table) -> list[str]:
     own_type = start.items.children[start.row]["record_type"].stored if start.row < len(start.items.children) else None
     place_fields = _place_by_positions if has_positions(table) else _place_by_names
     layout, placing_remarks = place_fields(start.items, table, own_type)
-    remarks = [f"Pasted {format_count(len(layout.fields), 'field')}.", *layout.remarks[:MAX_REPORTED]]
-    if len(layout.remarks) > MAX_REPORTED:
-        remarks.append(f"And {len(layout.remarks) - MAX_REPORTED:,} more, so check the other rows too.")
+    remarks = [f"Pasted {format_count(len(layout.fields), 'field')}."]
+    remarks += keep_first(layout.remarks, MAX_REPORTED, "And {} more, so check the other rows too.")
     remarks += placing_remarks
     if layout.skipped_rows:
         remarks.append(f"Not pasted, because they are not fields: {list_some(layout.skipped_rows)}.")

@@ -12,7 +12,7 @@ from console.document.editing.columns import Column, parse_cell, parse_header
 from registry.catalog.catalog_names import MODELS
 from registry.design.diff.matching import find_shared_keys
 from registry.design.fields.specs import Spec, get_column_specs
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, keep_first
 from registry.design.record import labels
 from registry.design.record.error_rows import ErrorRow
 from registry.design.row_order import does_order_matter
@@ -160,8 +160,7 @@ def paste(start: Start, pasted: Table, names: Names) -> tuple[list[Node], list[s
             remarks += _write_row(row, table.columns, cells, names)
     summary = f"Pasted {format_count(len(table.rows), 'row')}"
     summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
-    if len(remarks) > MAX_REPORTED:
-        remarks[MAX_REPORTED:] = [f"And {len(remarks) - MAX_REPORTED:,} more, so check the other rows too."]
+    remarks = keep_first(remarks, MAX_REPORTED, "And {} more, so check the other rows too.")
     if pasted.lines_above:
         remarks.append(f"Not pasted, because they are above the header row: {list_some(pasted.lines_above)}.")
     return rows, [summary, *remarks, *pasted.losses]
@@ -299,5 +298,4 @@ def _convert_cell(row: Node, column: Column, cell: str) -> dict[str, str]:
 
 
 def list_some(texts: Sequence[str]) -> str:
-    listing = "; ".join(text[:80] for text in texts[:MAX_REPORTED])
-    return listing if len(texts) <= MAX_REPORTED else f"{listing} and {len(texts) - MAX_REPORTED:,} more"
+    return "; ".join(keep_first([text[:80] for text in texts], MAX_REPORTED, "and {} more"))

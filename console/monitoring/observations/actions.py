@@ -19,7 +19,7 @@ from console.forms.form_pages import FormData
 from console.forms.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.design.phrases import format_count, join_words
+from registry.design.phrases import format_count, join_first, join_words
 from registry.models import Integration, NameRule, Observation, Person, System, paginate
 from registry.monitoring.observations import adopting, drafts, name_rules
 from registry.monitoring.observations.entries import accept as accept_entry
@@ -166,9 +166,9 @@ def _warn_about(request: PageRequest, errors: dict[Observation, DomainError]) ->
     for entry, error in errors.items():
         entries_by_cause[error.problems[0].path if isinstance(error, Invalid) else error.fix].append(entry)
     for first, *others in entries_by_cause.values():
-        more = f" and {len(others)} more" if others else ""
+        calls = join_first([f"{first.consumer} → {first.provider}"], 1, total=1 + len(others))
         problem = describe_error(errors[first], LABELS)[0]
-        messages.warning(request, f"{first.consumer} → {first.provider}{more}: {problem}")
+        messages.warning(request, f"{calls}: {problem}")
 
 
 @require_POST

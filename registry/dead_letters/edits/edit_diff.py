@@ -13,6 +13,7 @@ from registry.dead_letters.brokers import Headers
 from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import BODY, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
+from registry.design.phrases import join_first
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json
 
@@ -65,9 +66,8 @@ class EditDiff:
         """Summarize the changes in one line, without values."""
         parts = [] if self.body == "same" else ["body"]
         if self.headers:
-            names = [header.name[:MAX_NAME_LENGTH] for header in self.headers[:MAX_NAMED]]
-            suffix = f" and {len(self.headers) - MAX_NAMED:,} more" if len(self.headers) > MAX_NAMED else ""
-            parts.append(f"header{'s' if len(self.headers) > 1 else ''} {', '.join(names)}{suffix}")
+            names = [header.name[:MAX_NAME_LENGTH] for header in self.headers]
+            parts.append(f"header{'s' if len(names) > 1 else ''} {join_first(names, MAX_NAMED)}")
         return "; ".join(parts)[:MAX_SUMMARY_LENGTH] or "nothing"
 
 

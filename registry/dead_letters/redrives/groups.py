@@ -9,7 +9,7 @@ from django.db.models import Count, QuerySet
 from registry.dead_letters.redrives import holds
 from registry.dead_letters.redrives.destination_plans import MAX_LETTERS, DestinationPlan
 from registry.dead_letters.redrives.holds import Hold
-from registry.design.phrases import join_words
+from registry.design.phrases import join_words, keep_first
 from registry.models import DeadLetter
 from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY, IS_POSSIBLE_DUPLICATE
 
@@ -87,8 +87,7 @@ def count_unopen(selection: QuerySet[DeadLetter], *, is_named: bool) -> dict[str
 
 def name_some(names: Sequence[str], count: int) -> str:
     """`A, B and 2 more`, of `count` names."""
-    more = [f"{count - MAX_NAMED:,} more"] if count > MAX_NAMED else []
-    return join_words([*dict.fromkeys(names[:MAX_NAMED]), *more])
+    return join_words(dict.fromkeys(keep_first(names, MAX_NAMED, total=count)))
 
 
 def _build_group(name: str, count: int, errors: set[str], included: Collection[str]) -> Group:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
-from ..phrases import format_count, join_words
+from ..phrases import format_count, join_words, upper_first
 from ..record import DesignRecord
 from ..record.base import spell_duration, to_seconds
 from ..record.monitoring import NO_ALERTS, Metric
@@ -94,7 +94,7 @@ class Alert:
     @property
     def title(self) -> str:
         """The meaning with a capital letter, unless it begins with the name of a metric."""
-        return self.meaning if self.signal is CUSTOM else f"{self.meaning[0].upper()}{self.meaning[1:]}"
+        return self.meaning if self.signal is CUSTOM else upper_first(self.meaning)
 
     @property
     def label(self) -> str:
@@ -279,8 +279,8 @@ def name_alerts(alerts: Sequence[Alert]) -> str:
     names = [f"“{alert.label}”" for alert in alerts if not alert.is_about_budget]
     if budget_count := len(alerts) - len(names):
         names.append(f"{format_count(budget_count, 'alert', 'alerts')} of the error budget")
-    return join_first(names) if names else NO_ALERTS
+    return join_names(names) if names else NO_ALERTS
 
 
-def join_first(names: list[str]) -> str:
+def join_names(names: list[str]) -> str:
     return join_words(names if len(names) <= MAX_NAMED + 1 else [*names[:MAX_NAMED], "others"])

@@ -2,6 +2,7 @@
 
 import re
 
+from ..phrases import upper_first
 from .listing import BURN_RATES
 from .signals import CUSTOM, MISSING_DATA, MISSING_FILE, REFUSED_CALLS, SIGNALS, SYNTHETIC_CHECK
 
@@ -46,7 +47,7 @@ def shorten_summary(rule_name: str, summary: str) -> str:
     observation = own_summary["observation"]
     if rule_name == CUSTOM.alert:
         return observation
-    return observation[0].upper() + observation[1:]
+    return upper_first(observation)
 
 
 def _split_into_words(rule_name: str) -> str:
@@ -58,4 +59,4 @@ def _split_into_words(rule_name: str) -> str:
         is_abbreviation = word[:2].isupper()
         words.append(word if is_abbreviation else word.lower())
     text = " ".join(words)
-    return text[:1].upper() + text[1:]
+    return upper_first(text)

@@ -6,6 +6,8 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Literal, NamedTuple
 
+from ..phrases import join_first
+
 VerdictName = Literal["breaking", "not_compared", "harmless"]
 VERDICTS: tuple[VerdictName, ...] = ("breaking", "not_compared", "harmless")
 """The verdicts, the worst first."""
@@ -141,6 +143,4 @@ def are_placeholders_swapped(old: str, new: str) -> bool:
 
 
 def format_list(names: Iterable[str], limit: int = 6) -> str:
-    listed = [name[:80] for name in names]
-    rest = f" and {len(listed) - limit:,} more" if len(listed) > limit else ""
-    return ", ".join(listed[:limit]) + rest
+    return join_first([name[:80] for name in names], limit)

@@ -13,6 +13,7 @@ from graphql.language import DocumentNode, Node, print_ast
 from graphql.type.validate import SchemaValidationContext
 from graphql.validation.specified_rules import specified_sdl_rules
 
+from ..phrases import lower_first
 from .syntax_problems import MAX_PROBLEMS, START, ParseError, Position, SyntaxProblem, locate, refuse
 
 MAX_LENGTH = 200_000
@@ -286,7 +287,7 @@ def _extract_schema(document: DocumentNode) -> DocumentNode:
 def _to_problem(error: GraphQLError) -> SyntaxProblem:
     position = Position(error.locations[0].line, error.locations[0].column) if error.locations else START
     message = re.sub("'([^']*)'", r"“\1”", error.message.removeprefix("Syntax Error: ").rstrip("."))
-    return SyntaxProblem(position, (message[:1].lower() + message[1:])[:300], _DEFAULT_FIX)
+    return SyntaxProblem(position, (lower_first(message))[:300], _DEFAULT_FIX)
 
 
 def _get_position(node: Node) -> Position:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import count
 from typing import NamedTuple
 
+from ..phrases import upper_first
 from .properties import Row, Table, build_table
 
 MAX_ROWS = 2_000
@@ -67,7 +68,7 @@ class NamedTypes:
         if file_name := self._file_names.get(frozenset(child.row.name for child in node.children)):
             yield file_name
         use = _name_use(node.row, place)
-        name = use[:1].upper() + use[1:]
+        name = upper_first(use)
         yield name
         if not name.endswith(f" of {place}"):
             name = f"{name} of {place}"

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
+from ..phrases import join_first, shorten_text
 from .schema_traversal import Definitions, get_list, get_object
 from .schemas import read
 
@@ -224,9 +225,9 @@ def _describe_range(schema: dict[str, Any]) -> str:
     phrases: list[str] = []
     values = get_list(schema, "enum")
     if values:
-        choices = ", ".join(_format_value(value) for value in values[:12])
+        choices = join_first([_format_value(value) for value in values[:12]], 12, total=len(values))
         lead = "always" if len(values) == 1 else "one of"
-        phrases.append(f"{lead} {choices}" + (f" and {len(values) - 12} more" if len(values) > 12 else ""))
+        phrases.append(f"{lead} {choices}")
     low, high = schema.get("minimum"), schema.get("maximum")
     is_span = low is not None and high is not None
     if is_span:
@@ -240,7 +241,7 @@ def _describe_range(schema: dict[str, Any]) -> str:
     if "default" in schema:
         phrases.append(f"default: {_format_value(schema['default'])}")
     text = "; ".join(phrases)
-    return text if len(text) <= MAX_RANGE_LENGTH else text[: MAX_RANGE_LENGTH - 1] + "…"
+    return shorten_text(text, MAX_RANGE_LENGTH)
 
 
 def _describe_size(minimum: Any, maximum: Any, singular: str) -> list[str]:

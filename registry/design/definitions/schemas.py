@@ -17,6 +17,7 @@ from jsonschema.validators import extend
 from jsonschema_specifications import REGISTRY as SPECIFICATIONS  # type: ignore[import-untyped]
 from referencing.exceptions import Unresolvable
 
+from ..phrases import keep_first
 from ..record.findings import InvalidRecord
 from ..untrusted import parse_untrusted
 from ..untrusted.json_comments import blank_comments
@@ -192,7 +193,7 @@ class Comparison:
         return not (self.wrong or self.is_unchecked or self.skipped_pattern)
 
     def __str__(self) -> str:
-        return "; ".join((*self.wrong, *([f"and {self.more:,} more"] if self.more else [])))
+        return "; ".join(keep_first(self.wrong, len(self.wrong), "and {} more", total=len(self.wrong) + self.more))
 
 
 def compare(schema_text: str, example_text: str, part: str = "") -> Comparison:

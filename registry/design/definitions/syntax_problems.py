@@ -3,6 +3,8 @@
 from dataclasses import dataclass
 from typing import NamedTuple, NoReturn
 
+from ..phrases import shorten_text
+
 MAX_PROBLEMS = 12
 """The maximum number of reported problems per text. The next ones are reported after these are fixed."""
 
@@ -48,4 +50,4 @@ def locate(text: str, offset: int) -> Position:
 
 def quote_short(text: str, max_length: int = 60) -> str:
     """Return a piece of source text in quotes, shortened if necessary."""
-    return f"“{text}”" if len(text) <= max_length else f"“{text[: max_length - 1]}…”"
+    return f"“{shorten_text(text, max_length)}”"

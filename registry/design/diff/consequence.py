@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from ..phrases import join_first
 from ..record import base, labels
 from ..record.durations import format_seconds
 
@@ -151,10 +152,9 @@ def format_integer(number: float) -> str:
 def format_names(names: Iterable[str]) -> str:
     """Format names as `a, b, c`. Long lists are shortened, with the number of omitted names."""
     all_names = list(names)
-    omitted_count = len(all_names) - MAX_NAMED
-    return (
-        ", ".join(all_names) if omitted_count <= 1 else f"{', '.join(all_names[:MAX_NAMED])} and {omitted_count:,} more"
-    )
+    # "And 1 more" is no shorter than the name.
+    limit = MAX_NAMED + 1 if len(all_names) == MAX_NAMED + 1 else MAX_NAMED
+    return join_first(all_names, limit)
 
 
 def format_choice(value: str | bool) -> str:

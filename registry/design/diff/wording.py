@@ -4,6 +4,7 @@ import re
 from typing import Any
 
 from ..note_markup import list_link_targets
+from ..phrases import join_first
 from ..record import DesignRecord, pointers
 from ..record.base import Part, Trait, list_fields_with
 from ..record.field_names import rename_labels
@@ -48,7 +49,7 @@ def _name_first_binding(changes: list[Change], *, frees_descriptive: bool) -> st
         return "the order of a list has changed"
     first, *others = dict.fromkeys(names)
     if others:
-        return f"{first} and {len(others):,} more have changed"
+        return f"{join_first([first, *others], 1)} have changed"
     return f"{first} has changed"
 
 

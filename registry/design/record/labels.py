@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from ..phrases import upper_first
 from . import pointers
 from .base import UNITS, format_duration
 from .contracts import Contract
@@ -85,7 +86,7 @@ def format_field(name: str) -> str:
     for suffix in _UNIT_SUFFIXES:
         name = name.removesuffix(suffix)
     label = " ".join(_ACRONYMS.get(word, word) for word in name.split("_"))
-    return label[:1].upper() + label[1:]
+    return upper_first(label)
 
 
 def format_path(path: str) -> str:

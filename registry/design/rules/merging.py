@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..phrases import join_words
+from ..phrases import join_words, keep_first
 from ..record.findings import Finding, Repair
 from .base import RULES
 
@@ -35,8 +35,7 @@ def _build_group_key(finding: Finding) -> tuple[object, ...]:
 def _merge(group: list[Finding]) -> Finding:
     _, *further_paths = dict.fromkeys(finding.path for finding in group)
     _, *further_subjects = dict.fromkeys(finding.subject for finding in group)
-    if len(further_subjects) > MAX_NAMED_SUBJECTS:
-        further_subjects[MAX_NAMED_SUBJECTS:] = [f"{len(further_subjects) - MAX_NAMED_SUBJECTS:,} more"]
+    further_subjects = keep_first(further_subjects, MAX_NAMED_SUBJECTS)
     message = group[0].message
     if further_subjects:
         message += f" The same goes for {join_words(further_subjects)}."

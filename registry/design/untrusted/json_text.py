@@ -5,6 +5,7 @@ import re
 from itertools import accumulate
 from typing import Any, NoReturn
 
+from ..phrases import lower_first
 from .texts import quote_short, refuse, refuse_at
 
 MAX_BRACKETS = 250_000
@@ -45,7 +46,7 @@ def read_json(text: str, max_depth: int, max_digits: int) -> Any:
         _refuse_repeated(text)
     except json.JSONDecodeError as error:
         fix = _FIXES.get(error.msg, "Fix the JSON there.")
-        refuse_at(error.msg[:1].lower() + error.msg[1:], fix, error.lineno, error.colno)
+        refuse_at(lower_first(error.msg), fix, error.lineno, error.colno)
 
 
 def has_too_many_brackets(text: str) -> bool:

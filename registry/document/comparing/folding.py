@@ -5,6 +5,7 @@ import re
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
+from registry.design.phrases import join_first
 from registry.document.chapters import Chapter
 from registry.document.compared_nodes import has_changes
 from registry.document.document_view import DocumentView
@@ -65,8 +66,7 @@ def join_placeholders(html: str, view: DocumentView, chapter: Chapter) -> SafeSt
 
     def join_run(run: re.Match[str]) -> str:
         titles = _FOLDED.findall(run[0])
-        rest = f" and {len(titles) - MAX_NAMED} more" if len(titles) > MAX_NAMED else ""
-        return draw_line(view, chapter, SafeString(", ".join(titles[:MAX_NAMED]) + rest))
+        return draw_line(view, chapter, SafeString(join_first(titles, MAX_NAMED)))
 
     return SafeString(_RUN_OF_FOLDED.sub(join_run, html))
 

@@ -9,6 +9,7 @@ from itertools import accumulate, pairwise
 from typing import Any
 
 from registry.design.definitions.layouts import UNUSED_NAME
+from registry.design.phrases import shorten_text
 from registry.design.quantities.numbers import has_raised_digits
 from registry.design.record.base import MAX_LINE_LENGTH
 from registry.importers.sheets.flags import find_field_values, get_field_name, is_flag_role
@@ -296,7 +297,7 @@ class _Reader:
 
     def _cut_description(self, plain: dict[str, Any]) -> None:
         if len(plain.get("description", "")) > MAX_LINE_LENGTH:
-            plain["description"] = plain["description"][: MAX_LINE_LENGTH - 1] + "…"
+            plain["description"] = shorten_text(plain["description"], MAX_LINE_LENGTH)
             self.layout.remarks.append(
                 f"The description of {plain['name'][:80]} was cut at {MAX_LINE_LENGTH} characters."
             )

@@ -5,6 +5,7 @@ import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from registry.design.phrases import shorten_text
 from registry.importers.sheets.flags import get_field_name
 
 from . import UnreadableText, cells, rich_text
@@ -253,4 +254,4 @@ def _quote(row: Row) -> str:
 
 
 def _shorten(text: str) -> str:
-    return text if len(text) <= 50 else f"{text[:49]}…"
+    return shorten_text(text, 50)

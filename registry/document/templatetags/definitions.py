@@ -11,6 +11,7 @@ from django.utils.safestring import SafeString
 
 from registry.design.definitions import due_times, files, graphql, layouts, properties, routing, schedules, sources
 from registry.design.definitions.timing_questions import Question, list_questions
+from registry.design.phrases import upper_first
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Definition
 from registry.document.next_runs import Preview, build_preview
@@ -84,7 +85,7 @@ def _render_schema_row(row: properties.Row, *, has_words: bool) -> str:
     start = '<tr class="way">' if row.is_way else "<tr>"
     required = ' <span class="tag">required</span>' if row.is_required else ""
     name = f'<th scope="row" class="is-depth-{row.depth}"><span class="mono">{escape(row.name)}</span>{required}</th>'
-    allowed = row.range and f'<span class="small">{escape(row.range[0].upper() + row.range[1:])}</span>'
+    allowed = row.range and f'<span class="small">{escape(upper_first(row.range))}</span>'
     description = f"<td>{escape(row.doc)}{allowed}</td>" if has_words else ""
     return f"{start}{name}\n<td>{escape(row.type)}</td>\n{description}</tr>"
 

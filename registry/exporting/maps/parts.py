@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
 
 from registry.design.flows import FlowKind
+from registry.design.phrases import format_count
 
 from .graph import Graph, Link, MapNode
 from .reach import filter_systems, find_blast_radius
@@ -66,8 +67,7 @@ def build_teams_graph(counts: Iterable[tuple[str, str, int]], names: Mapping[str
     slugs = sorted({slug for row in rows for slug in row[:2]})
     places = [_build_team_place(slug, names) for slug in slugs]
     links = (
-        Link(f"team {start}", f"team {end}", "call", (f"{count:,} use{'' if count == 1 else 's'}",), ())
-        for start, end, count in rows
+        Link(f"team {start}", f"team {end}", "call", (format_count(count, "use"),), ()) for start, end, count in rows
     )
     return Graph({place.key: place for place in places}, tuple(links))
 

@@ -5,6 +5,8 @@ import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
+from registry.design.phrases import format_count
+
 from ..grid import DETAIL, TITLE, Point
 from ..svg_text import Text, escape_xml, format_coord, format_coords, render_rect
 from .graph import UNSIGNED, Graph, Link, MapNode
@@ -89,7 +91,7 @@ def render_map_svg(
 def _describe_map(graph: Graph) -> str:
     kinds = [place.kind for place in graph.places.values()]
     counts = ((kinds.count("system"), "system"), (kinds.count("topic"), "topic"), (kinds.count("team"), "team"))
-    phrases = [f"{count} {word}{'' if count == 1 else 's'}" for count, word in counts if count]
+    phrases = [format_count(count, word) for count, word in counts if count]
     return f"Map of {' and '.join(phrases)}" if phrases else "An empty map"
 
 

@@ -8,6 +8,7 @@ from registry.design.definitions import properties
 from registry.design.definitions.bodies import WITH_JSON, get_body
 from registry.design.definitions.named_types import NamedTypes
 from registry.design.definitions.properties import Row, Table
+from registry.design.phrases import upper_first
 from registry.design.record import DesignRecord, pointers
 
 from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, build_table, to_cell
@@ -76,7 +77,7 @@ class BodyWriter:
     def _build_row(self, row: Row) -> list[Cell]:
         name = to_cell("\N{EM SPACE}" * row.depth + row.name)
         type_ = [*to_cell(row.type), *([Run(", required", is_bold=True)] if row.is_required else [])]
-        limits = row.range[:1].upper() + row.range[1:]
+        limits = upper_first(row.range)
         return [name, type_, to_cell("\n".join(filter(None, (self._shorten(row.doc), limits))))]
 
     def _shorten(self, description: str) -> str:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from registry.design.phrases import keep_first
 from registry.models import Person
 from registry.monitoring.disruptions.tracking import TrackedDisruption
 from registry.support.page_paths import build_path
@@ -53,7 +54,6 @@ def _build(kind: str, title: str, sentences: dict[TrackedDisruption, str], reade
         # Their notice is hidden when they lose the record that it leads to, so it names no other.
         named = of_first_record
     page = first.page if named == of_first_record else build_path("problems")
-    lines = [f"{disruption.symptom.name}: {sentences[disruption]}" for disruption in named[:MAX_LINES]]
-    if len(sentences) > len(lines):
-        lines.append(f"And {len(sentences) - len(lines):,} more.")
+    lines = [f"{disruption.symptom.name}: {sentences[disruption]}" for disruption in named]
+    lines = keep_first(lines, MAX_LINES, "And {} more.", total=len(sentences))
     return Message(kind, f"{title}: {group_name} in {first.environment.name}", "\n".join(lines), page)

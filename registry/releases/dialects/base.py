@@ -6,6 +6,7 @@ from ipaddress import ip_address
 from typing import Any, Literal
 from urllib.parse import quote, urlsplit
 
+from registry.design.phrases import format_count, join_first
 from registry.design.record import labels
 from registry.design.record.durations import format_waits
 from registry.design.record.error_rows import ErrorRow
@@ -433,8 +434,7 @@ def _normalize_ip(host: str) -> str | None:
 
 
 def format_paths(paths: list[str]) -> str:
-    named = ", ".join(paths[:MAX_NAMED_PATHS])
-    return f"{named} and {len(paths) - MAX_NAMED_PATHS} more" if len(paths) > MAX_NAMED_PATHS else named
+    return join_first(paths, MAX_NAMED_PATHS)
 
 
 def _describe_setting(name: str, value: Any) -> str:
@@ -493,7 +493,7 @@ def build_rendering(
     losses = [loss for contract in contracts for loss in contract.finish(library)]
     losses += skipped
     if topics := settings.get("topics"):
-        description = f"{len(topics)} topic{'s' if len(topics) > 1 else ''}"
+        description = format_count(len(topics), "topic")
         losses.append(Loss("topics", description, "Your code reads them from the settings.", Severity.HINT))
     if settings.get("tracing"):
         losses.append(Loss("tracing", "Headers and sampling", "Configure them in your tracer.", Severity.HINT))

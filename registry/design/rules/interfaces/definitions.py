@@ -3,6 +3,7 @@
 from ...definitions import day_rules, due_times, files, graphql, proto, routing, schedules, sources
 from ...definitions.syntax_problems import SyntaxProblem
 from ...fields.specs import get_specs
+from ...phrases import upper_first
 from ...record import labels
 from ...record.contracts import Definition
 from ...record.findings import Repair, Severity
@@ -30,7 +31,7 @@ def _read_graphql(scope: Scope[Definition]) -> graphql.ParseResult | None:
 
 def _format_problem(problem: SyntaxProblem) -> str:
     text = str(problem)
-    return f"{text[:1].upper()}{text[1:]}."
+    return f"{upper_first(text)}."
 
 
 @rule("definition-foreign", Severity.HINT, "Part of another protocol's definition", on=Definition)
@@ -250,7 +251,7 @@ def check_schedule(scope: Scope[Definition]) -> MergedResults:
         return
     schedule = schedules.read(scope.part.schedule)
     for problem, fix in schedule.problems:
-        yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
+        yield "schedule-invalid", "schedule", f"{upper_first(problem)}.", fix
     timetable = due_times.read(due_times.Timing.of(scope.part))
     if timetable.obstacle in _TIMING_FIXES:
         field, fix = _TIMING_FIXES[timetable.obstacle]

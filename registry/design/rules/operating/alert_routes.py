@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from ...alerts.conditions import Meaning
-from ...alerts.listing import Alert, join_first, label_by_key, name_alerts
+from ...alerts.listing import Alert, join_names, label_by_key, name_alerts
 from ...alerts.misleading import find_mismatch
 from ...alerts.routes import plan_alerts, split_words
 from ...alerts.signals import SYNTHETIC_CHECK, find_signal
@@ -105,7 +105,7 @@ def check_listed_alert_unknown(scope: Scope[Monitoring]) -> RuleResults:
         if unknown and route.alerts != (NO_ALERTS,):
             existing_keys = [key for key in route.alerts if key in keys]
             repair = set_value("List only alerts that exist", f"{path}.alerts", existing_keys or [NO_ALERTS])
-            message = f"The record has no alert for {join_first(unknown)}."
+            message = f"The record has no alert for {join_names(unknown)}."
             yield f"{path}.alerts", message, "Tick the route's alerts again, or complete the metric.", repair
 
 
