@@ -6,10 +6,12 @@ A number needs its check digit, and either the prefix and length of a large bran
 import re
 from collections.abc import Iterator
 
-# A form writes a space as a plus. Digits beside a decimal point are an amount, and groups after DE89 are an IBAN.
+SEPARATOR = r"[ +.\-\u00a0\u2000-\u2015\u202f\u205f\u2212\u3000]"
+"""A space or dash of any width, or a dot. A form writes a space as a plus. Commas and line breaks separate numbers."""
+# Digits beside a decimal point are an amount, and groups after DE89 are an IBAN.
 _NUMBER = re.compile(
-    r"[2-6](?:(?<![0-9A-Za-z].)|(?<=[Cc]ard.))(?<!\d\..)(?<![A-Z]{2}\d\d .)\d{3}"
-    r"(?:\d{10,15}|([ +-])\d{6}\1\d{4,5}|([ +-])\d{4}\2\d{4}\2\d{4}(?P<tail>\2\d{3})?)"
+    r"[2-6](?:(?<![0-9A-Za-z].)|(?<=[Cc]ard.))(?<!\d\..)(?<![A-Z]{2}\d\d[ \u00a0\u202f].)\d{3}"
+    rf"(?:\d{{10,15}}|({SEPARATOR})\d{{6}}\1\d{{4,5}}|({SEPARATOR})\d{{4}}\2\d{{4}}\2\d{{4}}(?P<tail>\2\d{{3}})?)"
     r"(?![0-9A-Za-z]|\.\d)",
     re.ASCII,
 )
@@ -24,7 +26,7 @@ _ISSUED = re.compile(
     """,
     re.VERBOSE,
 )
-_POSSIBLE = re.compile(r"(?<!\d)(?=[\d .+-]{12})\d{4,}+(?:[ .+-]\d{3,}+)*+", re.ASCII)
+_POSSIBLE = re.compile(rf"(?<!\d)(?=(?:\d|{SEPARATOR}){{12}})\d{{4,}}+(?:{SEPARATOR}\d{{3,}}+)*+", re.ASCII)
 _GROUP = re.compile(r"\d+", re.ASCII)
 _LABEL = re.compile(
     r"(?:(?i:(?<!dis)cards?|karten?)|(?<![A-Za-z])(?i:pan|cc|primary.?account)|(?<=[a-z])(?:Pan|PAN|Cc|CC))"

@@ -20,7 +20,7 @@ MAX_CACHED_LENGTH = 200
 MAX_LAYERS = 4
 MAX_GROWTH = 50
 """Base64 may hold gzip. It is only opened if that makes it at most so many times as long."""
-_MAY_MATCH = re.compile(r"[=:<%&\\]|[\w+/.-]{13}|\d[\d -]{11}|(?i:bearer|basic)|-----")
+_MAY_MATCH = re.compile(rf"[=:<%&\\]|[\w+/.-]{{13}}|\d(?:\d|{card_numbers.SEPARATOR}){{11}}|(?i:bearer|basic)|-----")
 """Each credential in a text has one of these. Most fields have none."""
 _READABLE = re.compile(rb"[\t\r\n -~]{7,}(?:[\x80-\xff]{1,4}[\t\r\n -~]+)*")
 """A stretch of ASCII, which may go on after a letter such as é."""

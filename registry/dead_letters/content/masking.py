@@ -204,7 +204,8 @@ class Mask:
                     yield from self._list_values(member, (*steps, step), depth)
         elif isinstance(value, str | bytes):
             for content in [value] if isinstance(value, str) else hidden_values.decode_loosely(value):
-                yield from hidden_values.list_labelled_values(content, self.field_names)
+                if not html_texts.is_plain(content, self.field_names):
+                    yield from hidden_values.list_labelled_values(content, self.field_names)
                 yield from loose_fields.list_form_values(content, self.field_names)
             if depth < hidden_values.MAX_WRAPPINGS and (inner := hidden_values.unwrap(value)) is not None:
                 yield from self._list_values(inner, steps, depth + 1)

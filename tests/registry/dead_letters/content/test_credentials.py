@@ -322,3 +322,36 @@ def test_html_is_only_hidden_if_it_has_something_masked(note, is_shown):
     body = json.dumps({"customer": {"email": "pat@example.org"}, "note": note}).encode()
     shown = json.loads(masking.mask_payload(DecodedPayload(body, ()), ["customer.email"]).body)
     assert shown["note"] == (note if is_shown else HIDDEN)
+
+
+@pytest.mark.parametrize(
+    ("markup", "is_shown"),
+    [
+        ('<html><head><meta name="viewport" content="width=device-width"></head><body>Hi</body></html>', True),
+        ('<form><label for="name">Name</label><input type="text" name="name"></form>', True),
+        ("<form><input name=coupon value=SPRING><button name='send'>Send</button></form>", True),
+        ('<div><p class="note">Thanks</p></div>', True),
+        ('<form><input value="Sam Roe" name="customer[name]"></form>', False),
+        ('<form><input value="a > b" id="note"></form>', False),
+        ('<form><textarea name="note">Ring twice</textarea></form>', False),
+        ('<head><meta name="note" content="Ring twice"></head>', False),
+        ('<div><p name="Sam Roe">Hi</p></div>', False),
+        ('<div><p data-name="Sam Roe">Hi</p></div>', False),
+        ('<div><a href="/stop?a=1&amp;name=Sam">Stop</a></div>', False),
+        ('<div><p class="note">Dear Pat Doe</p></div>', False),
+    ],
+)
+def test_htmls_own_attributes_are_no_masked_fields(markup, is_shown):
+    body = json.dumps({"customer": {"name": "Pat Doe"}, "html": markup, "layout": "viewport"}).encode()
+    shown = json.loads(masking.mask_payload(DecodedPayload(body, ()), ["customer.name", "note"]).body)
+    assert (shown["html"], shown["layout"]) == (markup if is_shown else HIDDEN, "viewport")
+
+
+@pytest.mark.parametrize("separator", " -.\u00a0\u2009\u202f\u2011\u2013\u3000")
+@pytest.mark.parametrize(
+    ("name", "number"),
+    [("text", "4111 1111 1111 1111"), ("text", "3782 822463 10005"), ("card", "6759 6498 2643 8453")],
+)
+def test_a_card_is_hidden_whatever_separates_its_groups(name, number, separator):
+    body = json.dumps({name: number.replace(" ", separator)}).encode()
+    assert json.loads(masking.mask_payload(DecodedPayload(body, ()), ()).body) == {name: HIDDEN}
