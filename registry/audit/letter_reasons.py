@@ -1,7 +1,7 @@
 """Decides who reads a reason about dead letters, which may quote a masked value (ADR 83).
 
 People who may reveal masked values read it as it was written. Auditors read it without the masked values of its
-messages, once it has been compared with all of them. So do the other readers of a source that has no masks.
+source's messages, once it has been compared with them. So do the other readers of a source that has no masks.
 """
 
 import hashlib

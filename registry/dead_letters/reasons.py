@@ -1,5 +1,6 @@
-"""Stores the reasons that people give, and compares each with the masked values of all of its messages (ADR 83).
+"""Stores the reasons that people give, and compares each with the masked values that it may quote (ADR 83).
 
+In a source with masks, these are the values of all stored messages. Otherwise, they are the credentials of its own.
 `registry.audit.letter_reasons` decides who reads them.
 """
 
@@ -26,6 +27,8 @@ FEW = 50
 FEW_BYTES = 1_000_000
 """So many messages, of this size in all, are compared while a person waits. The worker compares the others."""
 MAX_RUN_S = 5
+MAX_COMPANIONS = 20
+"""So many other reasons are compared with the messages that the worker has decrypted for one."""
 State = LetterReason.State
 
 
@@ -95,7 +98,9 @@ def compare_again(source: DeadLetterSource) -> None:
 def compare_before_deletion(source: DeadLetterSource, letter_ids: Collection[int]) -> None:
     """Compare the waiting reasons with messages whose content is about to be deleted. Call it in that transaction."""
     keys = list(letter_ids)
-    waiting = source.reasons.filter(Q(letter_ids__overlap=keys) | Q(redrive_id__isnull=False), state=State.WAITING)
+    waiting = source.reasons.filter(state=State.WAITING)
+    if not source.masked:
+        waiting = waiting.filter(Q(letter_ids__overlap=keys) | Q(redrive_id__isnull=False))
     keys_by_reason = {}
     for reason in waiting.select_for_update(of=("self",)).order_by("pk"):
         keys_by_reason[reason] = set(_select_remaining(reason).filter(pk__in=keys).values_list("pk", flat=True))
@@ -113,6 +118,13 @@ def _select_due() -> QuerySet[LetterReason]:
 def _select_remaining(reason: LetterReason) -> QuerySet[DeadLetter]:
     """A message without content was compared before that was deleted."""
     letters = DeadLetter.objects.filter(pk__gt=reason.compared_up_to, payload__isnull=False).order_by("pk")
+    if reason.source.masked:
+        return letters.filter(source=reason.source_id)
+    return _filter_own(reason, letters)
+
+
+def _filter_own(reason: LetterReason, letters: QuerySet[DeadLetter]) -> QuerySet[DeadLetter]:
+    """Keep the messages of the reason's action."""
     if reason.redrive_id is None:
         return letters.filter(pk__in=reason.letter_ids)
     if RedriveJob.objects.filter(pk=reason.redrive_id, state=RedriveJob.State.CANCELLED, total=0).exists():
@@ -137,12 +149,23 @@ def _compare_next(reasons: QuerySet[LetterReason], *, is_waited_for: bool) -> bo
         if total_size > max_bytes and (keys or is_waited_for):
             break
         keys.append(key)
-    _compare(reason.source, {reason: set(keys)})
-    reason.compared_up_to = max(keys, default=reason.compared_up_to)
-    if len(keys) == len(remaining) and reason.state == State.WAITING:
-        reason.state = State.COMPARED
-    reason.save(update_fields=("state", "compared_up_to", "masked_spans"))
+    sharing_reasons = [reason]
+    if keys and reason.source.masked and not is_waited_for:
+        sharing_reasons += _lock_companions(reason, keys[-1])
+    _compare(reason.source, {sharing_reason: set(keys) for sharing_reason in sharing_reasons})
+    for compared_reason in sharing_reasons:
+        compared_reason.compared_up_to = max(keys, default=reason.compared_up_to)
+        if len(keys) == len(remaining) and compared_reason.state == State.WAITING:
+            compared_reason.state = State.COMPARED
+        compared_reason.save(update_fields=("state", "compared_up_to", "masked_spans"))
     return True
+
+
+def _lock_companions(reason: LetterReason, last_key: int) -> list[LetterReason]:
+    """Return other reasons that need the same messages next. From then on, they advance together."""
+    others = _select_due().filter(source=reason.source_id).exclude(pk=reason.pk)
+    companions = others.filter(compared_up_to__range=(reason.compared_up_to, last_key))
+    return list(companions.select_for_update(skip_locked=True, of=("self",))[:MAX_COMPANIONS])
 
 
 def _compare(source: DeadLetterSource, keys_by_reason: Mapping[LetterReason, set[int]]) -> None:
@@ -152,18 +175,23 @@ def _compare(source: DeadLetterSource, keys_by_reason: Mapping[LetterReason, set
         return
     cipher = None if payloads.find_decryption_problem(source) else SourceCipher(source.sealed_key)
     schemas, source_mask = SourceSchemas(source), Mask(source.masked)
+    unreadable_keys = set()
     for batch in batched(all_keys, FEW, strict=False):
         for stored_payload in Payload.objects.filter(pk__in=batch):
             payload = payloads.try_decrypt(stored_payload, cipher) if cipher else None
             mask = source_mask.bind(schemas.decode(payload)) if payload else None
+            if mask is None or mask.hides_sentences:
+                unreadable_keys.add(stored_payload.pk)
             for reason, keys in keys_by_reason.items():
-                if stored_payload.pk in keys:
+                if mask is not None and stored_payload.pk in keys:
                     _add_spans(reason, mask)
+    # One damaged message must not hide all reasons of its queue for good, so only a reason's own messages count.
+    for reason, keys in keys_by_reason.items():
+        unreadable_letters = DeadLetter.objects.filter(pk__in=keys & unreadable_keys)
+        if keys & unreadable_keys and _filter_own(reason, unreadable_letters).exists():
+            reason.state = State.INCOMPARABLE
 
 
-def _add_spans(reason: LetterReason, mask: Mask | None) -> None:
-    if mask is None or mask.hides_sentences:
-        reason.state = State.INCOMPARABLE
-        return
+def _add_spans(reason: LetterReason, mask: Mask) -> None:
     spans = [*map(tuple, reason.masked_spans), *mask.find_spans(reason.text)]
     reason.masked_spans = hidden_values.merge_spans(spans)

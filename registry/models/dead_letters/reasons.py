@@ -26,7 +26,7 @@ class LetterReason(models.Model):
     """If there is one, the reason is about the messages of this redrive."""
     state = models.CharField(max_length=20, choices=State, default=State.WAITING)
     compared_up_to = models.BigIntegerField(default=0)
-    """Its messages are compared in the order of their IDs. This is the last one so far."""
+    """Messages are compared in the order of their IDs. This is the last one so far."""
     masked_spans = models.JSONField(default=list)
     """Where each masked value that was found in the text begins and ends."""
 

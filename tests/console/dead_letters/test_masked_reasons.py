@@ -11,6 +11,7 @@ import sys
 import zipfile
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from django.contrib.auth.models import Permission
@@ -23,7 +24,7 @@ from registry.audit import events, integrity, letter_reasons, webhook_queue
 from registry.audit.letter_reasons import DOTS
 from registry.dead_letters import actions, bulk_actions, deleting, edits, ledger, reasons, retention
 from registry.dead_letters.brokers import BrokerMessage
-from registry.dead_letters.content import contents
+from registry.dead_letters.content import contents, payloads
 from registry.dead_letters.redrives import jobs, waves
 from registry.models import (
     DeadLetter,
@@ -277,6 +278,7 @@ def read_log(reader, kind):
 
 def test_the_log_has_the_salted_hash_and_notices_another_text(source, oncall, auditor, without_triggers):
     actions.archive(source, list_keys(source)[:1], reason="A test order", by=oncall)
+    reasons.compare_all()
     reason = LetterReason.objects.get()
     expected_hash = hashlib.sha256(f"{reason.salt}A test order".encode()).hexdigest()
     assert Event.objects.get(kind="letter.archived").details["reason_sha256"] == expected_hash
@@ -293,6 +295,37 @@ def test_a_discard_in_batches_is_compared_with_all_messages_before_they_go(sourc
     reasons.compare_all()
     assert read_log(auditor, "letter.archived") == [f"Mrs {DOTS} called about {DOTS}, so archive"]
     assert read_log(auditor, "letter.discarded") == [f"Mrs {DOTS} called about {DOTS}, so discard"] * 3
+
+
+@pytest.mark.parametrize("is_discarded", [False, True])
+def test_a_reason_hides_the_masked_values_of_other_messages(source, oncall, auditor, is_discarded):
+    keys = list_keys(source)
+    actions.archive(source, keys[:1], reason=f"Same as {NAME}", by=oncall)
+    url = reverse("letter", args=[keys[0]])
+    assert NAME not in text(sign_in(auditor).get(url))
+    if is_discarded:
+        actions.discard(source, keys[1:], reason="Erased", by=oncall)
+    reasons.compare_all()
+    assert f"Same as {DOTS}" in text(sign_in(auditor).get(url))
+    assert read_log(auditor, "letter.archived") == [f"Same as {DOTS}"]
+
+
+def test_waiting_reasons_share_one_reading_of_the_queue(source, oncall, auditor, monkeypatch):
+    for key in list_keys(source):
+        actions.archive(source, [key], reason=f"Same as {NAME}", by=oncall)
+    decrypt = Mock(wraps=payloads.try_decrypt)
+    monkeypatch.setattr(payloads, "try_decrypt", decrypt)
+    reasons.compare_all()
+    assert read_log(auditor, "letter.archived") == [f"Same as {DOTS}"] * 5
+    assert decrypt.call_count <= 5
+
+
+def test_an_unreadable_message_only_hides_its_own_reasons(source, oncall, auditor, without_triggers):
+    keys = list_keys(source)
+    without_triggers(f"UPDATE registry_payload SET body = 'damaged' WHERE letter_id = {keys[1]}")
+    actions.archive(source, keys[:1], reason="A test order", by=oncall)
+    reasons.compare_all()
+    assert read_log(auditor, "letter.archived") == ["A test order"]
 
 
 def test_a_reason_outlives_its_messages(source, oncall, auditor, as_owner):
@@ -348,7 +381,14 @@ def test_evidence_verifies_without_an_earlier_reason(source, oncall, mallory, we
 
 
 @pytest.mark.parametrize(
-    "number", ["4111111111111111", "2200-0000-0000-0004", "3782 822463 10005", "card5018 0000 0009"]
+    "number",
+    [
+        "4111111111111111",
+        "4111\u00a01111\u00a01111\u00a01111",
+        "2200-0000-0000-0004",
+        "3782 822463 10005",
+        "card5018 0000 0009",
+    ],
 )
 def test_no_card_number_is_stored(number):
     assert not any(map(str.isdigit, reasons.clean("why", f"Charged {number} twice")))
