@@ -14,6 +14,11 @@ MAX_COMPARED_LENGTH = 2_000
 """The number of characters of an error message that are compared. Later ones rarely distinguish errors."""
 _QUOTED_NAME = r"""(?-i:["'](?![A-Z]+\d?["'])[A-Za-z_$][A-Za-z_.-]{0,62}\d?["'])"""
 """A word in quotes that can be a field's name. EUR and user4711 are values."""
+_SUBJECT = r"""(?<![\w@-])(?<!\w[ .])(?-i:(?!["']?[A-Z]+\d?\b))
+    (?:[a-z_][a-z_.]{0,62}\d? | '[a-z_][a-z_. ]{0,62}\d?' | "[a-z_][a-z_. ]{0,62}\d?")"""
+"""A name that begins a clause. After a noun, as in User 'ann', it is a value."""
+_RULE = r"(?:must|should|is[ ](?:required|missing)|(?:can't|cannot|may[ ]not)[ ]be[ ](?:blank|empty|null))\b"
+"""Rules are about fields. What is said of a value is a finding, such as “cannot be parsed”."""
 _VARIABLE_PART = re.compile(
     r"""
       (?P<kept>  # Status codes, error codes and the names of fields are what tells causes apart.
@@ -21,7 +26,9 @@ _VARIABLE_PART = re.compile(
         | \b(?:ORA-|SQLSTATE[ :=\[]{1,3})[0-9][0-9A-Z]{4}\b
         | \b(?:field|property|column|constraint)[ ]["'][a-z_.]{1,63}["']
         | \b(?:field|property|column|attribute|key|KeyError|parameter|argument|member|element|reading|setting|because)
-          :?[ ]NAME
+          (?:(?:[ ]is|[ ]was)?[ ](?:not[ ]found|missing|required))?:?[ ]NAME
+        | SUBJECT(?=:?[ ]RULE)
+        | NAME(?=:[ ]?\[\s{0,20}(?:["'][^"' ]{1,40}[ ]|\w{1,40}\(|<text>))  # The key of a list of complaints
         | "path":[ ]?\[\s{0,20}NAME
         | (?<!\w)NAME(?=[ ](?:field|property|attribute|is[ ](?:a[ ])?required|is[ ]missing|must[ ]be)\b)
         | (?m:^NAME$) )  # The whole message of Python's KeyError
@@ -39,7 +46,9 @@ _VARIABLE_PART = re.compile(
         | [A-Z]{5,12}(?=[ ](?:not[ ]found|does[ ]not[ ]exist|already[ ]exists))
         | (?!SELECT|INSERT|UPDATE|DELETE|CREATE|UNIQUE|ACTIVE|[A-Z]{4}ED)[A-Z]{6} )\b) )
     | (?P<n>     [+-]?\d+(?:[.,]\d+)* )
-    """.replace("NAME", _QUOTED_NAME),
+    """.replace("NAME", _QUOTED_NAME)
+    .replace("SUBJECT", _SUBJECT)
+    .replace("RULE", _RULE),
     re.VERBOSE | re.IGNORECASE,
 )
 

@@ -20,8 +20,8 @@ EXPIRED = "expired"
 """RabbitMQ's reason for a message that outlived its TTL."""
 UNKNOWN_CAUSE = "Cause not known"
 _PLACEHOLDER = re.compile("<(?:url|email|uuid|time|ip|hex|text|id|key|value|ref|n)>")
-_WORD = re.compile(r"(?<![\w'])[^\W\d_]{2,}")
-"""A word that isn't quoted."""
+_WORD = re.compile(r"(?<![\w'])'?[^\W\d_]{2,}")
+"""A word, or a field's name in quotes. What Python prints as b'…' is a value."""
 _CLASS_NAME = re.compile(r"[A-Za-z0-9_$+]*(?:Error|Exception|Fault)")
 """Any word can be read as a class, such as the first one of “Smith: unknown customer”. These words are classes."""
 _BROKER_REASONS = ("rejected", EXPIRED, "maxlen", "delivery_limit")

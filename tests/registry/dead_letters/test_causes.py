@@ -209,6 +209,7 @@ def test_celery_tasks_are_separate_causes_with_their_own_ids(source):
         ({"reason": "retry", "X-Error": "No price", "x-death": [{"reason": "rejected", "queue": "q"}]}, "No price"),
         ({"errorType": "shop.NoPrice", "error_message": "77"}, "NoPrice"),
         ({"error": "'price'"}, "'price'"),
+        ({"error": "{'sku': ['Missing data for required field.']}"}, "{'sku': […]}"),
         ({"error": "'Ann Lee'"}, "Cause not known"),
         ({"error": "{'kim@example.com': (550, b'unknown')}"}, "Cause not known"),
         ({"error": True, "error-count": "3"}, "Cause not known"),

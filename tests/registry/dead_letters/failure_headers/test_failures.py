@@ -290,14 +290,24 @@ def test_pythons_errors_about_different_fields_are_different_causes(fail: Callab
         "Value cannot be null. (Parameter '{}')",
         'Cannot invoke "String.length()" because "order.{}" is null',
         'Undefined array key "{}"',
+        'key not found: "{}"',
+        "Required property is missing: '{}'",
+        "'{}' must not be empty.",
+        "Validation failed: \n -- 'Billing {}' should not be empty.",
+        "{} must not be blank",
+        "create.order.{}: must not be null",
+        "Validation failed: {} can't be blank",
+        "{{'{}': ['Missing data for required field.']}}",
+        "{{'order': {{'{}': [ErrorDetail(string='This field is required.', code='required')]}}}}",
+        '{{"errors":{{"{}":["is too short"]}}}}',
         '[{{"code": "invalid_type", "path": [ "{}" ]}}]',
     ],
 )
 @pytest.mark.parametrize("stack", ["", "Error: {}\n    at bill (/app/billing.js:3:9)"])
 def test_errors_about_different_fields_are_different_causes(template: str, stack: str) -> None:
-    messages = [template.format(name) for name in ("price", "unitPrice", "postal_code")]
+    messages = [template.format(name) for name in ("price", "unitPrice", "postal_code", "address1", "address2")]
     failures = [failure_headers.Failure("", "Error", message, stack=stack.format(message)) for message in messages]
-    assert len(set(map(compute_group_key, failures))) == 3
+    assert len(set(map(compute_group_key, failures))) == 5
 
 
 @pytest.mark.parametrize(
@@ -306,10 +316,23 @@ def test_errors_about_different_fields_are_different_causes(template: str, stack
         ("'{}'", ("EUR", "SEK", "cust-4711", "user4712", "ann@example.com", "Ann Lee")),
         ("User '{}' not found", ("ann", "ben")),
         ("'{}' is not of type 'integer'", ("one", "two")),
+        ("'{}' cannot be parsed", ("one", "two")),
+        ("User '{}' must sign in again", ("ann", "ben", "Ann Lee")),
+        ("Order {} must not be shipped", ("a1", "a2")),
+        ("{} must not be shipped", ("ABCDEF", "GHIJKL")),
+        ("{} must sign in again", ("ann@example.com", "ben@example.org")),
+        ("'Sku' must not be empty. You entered '{}'.", ("one", "two")),
+        ("field sku has the value: '{}'", ("one", "two")),
+        ('key not found: "{}"', ("A-17", "B-99", "EUR")),
+        ("{{'sku': ['Unknown article {}.']}}", ("one", "two")),
+        ('No route for {{"stock": {{"{}": 3}}}}', ("delft", "malmo")),
     ],
 )
-def test_errors_about_different_values_are_one_cause(template: str, values: tuple[str, ...]) -> None:
-    assert len({compute_key("KeyError", "", template.format(value)) for value in values}) == 1
+@pytest.mark.parametrize("stack", ["", "Error: {}\n    at bill (/app/billing.js:3:9)"])
+def test_errors_about_different_values_are_one_cause(template: str, values: tuple[str, ...], stack: str) -> None:
+    messages = [template.format(value) for value in values]
+    failures = [failure_headers.Failure("", "Error", message, stack=stack.format(message)) for message in messages]
+    assert len(set(map(compute_group_key, failures))) == 1
 
 
 HOSTILE: dict[str, Headers] = {
