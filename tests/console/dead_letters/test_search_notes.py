@@ -116,6 +116,7 @@ def test_a_doubtful_match_is_listed_and_exported_and_a_field_excludes_for_certai
     letter = fail(queue, {"email": "pat@example.com", "tenant": "baltic"})
     page = queue.open(search="-nordic")
     assert "An action on all matches leaves it out" in text(page) and "Check the spelling" not in text(page)
+    assert "excluded nothing" not in text(page) and "No visible value has what -nordic excludes" in text(page)
     export = queue.browser.get(reverse("letters-export", args=[queue.key, "json"]), {"search": "-nordic"})
     assert letter.wire_id in export.getvalue().decode()
     queue.discard(search="tenant!=nordic")
