@@ -122,6 +122,7 @@ CONDITIONS = {
     # The newest one says whether the worker runs.
     "registry_judgement": f"""({_OF_INTEGRATION}
         OR id = (SELECT id FROM public.registry_judgement ORDER BY judged_at DESC LIMIT 1))""",
+    "registry_configurationbase": "false",
     "registry_disruption": "false",
     "registry_disruptionwatch": "false",
     "registry_inboxwatch": "false",
