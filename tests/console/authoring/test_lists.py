@@ -3,14 +3,18 @@
 import csv
 import io
 import json
+import re
 from typing import Any
 
 import pytest
 from django.test import Client
+from django.urls import reverse
 
+from console.lists.listings import LISTINGS, Listing
 from registry.authoring import integrations, labels, lifecycle, lists
 from registry.models import Event, Integration, ListPreference, Person, SavedView
 from tests.console.browsing import edit, form, markup, text
+from tests.console.catalog.sample_records import build_event, build_record, build_topic
 from tests.queries import QueryLimit
 
 LIST = "/integrations/"
@@ -331,6 +335,18 @@ def test_list_preferences_are_per_user(by_ann: Client, cora: Person) -> None:
     by_ann.force_login(cora)
     assert by_ann.get(LIST).status_code == 200
     assert ListPreference.objects.get().person.username == "ann"
+
+
+@pytest.mark.parametrize("listing", LISTINGS.values(), ids=LISTINGS)
+def test_each_column_of_a_list_has_its_cell(
+    by_ann: Client, approved: Integration, ann: Person, listing: Listing
+) -> None:
+    document = build_record("loyalty", build_topic(), events=[build_event()])
+    integrations.create(name="Points", slug="points", document=document, by=ann)
+    names = ",".join(column.name for column in listing.columns)
+    html = by_ann.get(f"{reverse(listing.page)}?columns={names}", follow=True).content.decode()
+    head, first_row = re.findall(r"(?s)<tr>(.*?)</tr>", html)[:2]
+    assert len(re.findall(r"<t[dh]\b", first_row)) == len(re.findall(r"<t[dh]\b", head)) > len(listing.columns)
 
 
 def test_the_cells_of_the_list_escape_their_text(client: Client, integration: Integration, ann: Person) -> None:
