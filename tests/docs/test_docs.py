@@ -9,8 +9,12 @@ from registry.audit.webhook_queue import OFFERED_KINDS
 from server import references
 
 PROJECT = Path(__file__).parents[2]
+PACKAGE_PAGES = sorted(
+    [*PROJECT.glob("registry/*/README.md"), PROJECT / "console/README.md", PROJECT / "api/README.md"]
+)
 PAGES = sorted(
     [
+        *PACKAGE_PAGES,
         *PROJECT.glob("*.md"),
         *(PROJECT / "docs").rglob("*.md"),
         *(PROJECT / "sdk").glob("*/*.md"),
@@ -42,6 +46,18 @@ def test_paths_in_the_guides_for_developers_exist(name: str) -> None:
         r"`((?:api|console|docs|registry|sdk|server|templates|tests)/[\w./-]*)`", (PROJECT / name).read_text()
     )
     assert paths and [path for path in paths if not (PROJECT / path).exists()] == []
+
+
+@pytest.mark.parametrize("page", PACKAGE_PAGES, ids=lambda page: page.parent.name)
+def test_a_package_is_on_the_map_and_its_readme_names_what_exists(page: Path) -> None:
+    assert f"]({page.relative_to(PROJECT)})" in (PROJECT / "ARCHITECTURE.md").read_text()
+    text = page.read_text()
+    folders = (page.parent, PROJECT, PROJECT / "registry/models" / page.parent.name)
+    for path in re.findall(r"`(\w[\w/]*(?:/\w*|\.py|\.yaml))`", text):
+        assert any((folder / path).exists() for folder in folders), path
+    steps = text.partition("\n## One path")[2]
+    for module, function in re.findall(r"`([a-z_]+)\.(?!py`|yaml`)(\w+)`", steps):
+        assert f"def {function}(" in (page.parent / f"{module}.py").read_text()
 
 
 @pytest.mark.parametrize(
