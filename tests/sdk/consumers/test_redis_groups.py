@@ -1,6 +1,7 @@
-"""A group that Redis doesn't know yet only reads a stream from its beginning if it can't be a renamed one."""
+"""A group that has no position yet only reads a stream from its beginning if it can't be a renamed one."""
 
 import sqlite3
+from urllib.parse import urlsplit
 from uuid import uuid4
 
 import pytest
@@ -49,6 +50,33 @@ def test_renamed_group_is_refused_until_it_has_the_old_position(shop):
     shop.valkey.xgroup_create(shop.orders, "billing-workers", shop.first_position)
     shop.publish("second")
     assert shop.consume_one("billing-workers") == ["second"]
+
+
+@pytest.mark.long("sdks")
+def test_renamed_group_is_refused_if_a_script_has_created_it_at_the_beginning(shop):
+    for topic in (shop.orders, shop.refunds):
+        shop.valkey.xgroup_create(topic, "billing-workers", "0", mkstream=True)
+    with pytest.raises(RuntimeError, match=r"the group billing-workers has no offsets.*XGROUP SETID"):
+        shop.consume_one("billing-workers")
+    shop.valkey.xgroup_setid(shop.orders, "billing-workers", shop.first_position)
+    shop.publish("second")
+    assert shop.consume_one("billing-workers") == ["second"]
+
+
+@pytest.mark.long("sdks")
+def test_only_a_group_without_ids_needs_the_right_to_ask_for_its_position(shop):
+    user = uuid4().hex
+    shop.valkey.execute_command("ACL", "SETUSER", user, "on", ">secret", "~*", "+@all", "-xinfo", "-xlen")
+    try:
+        address = urlsplit(shop.url)
+        shop.url = address._replace(netloc=f"{user}:secret@{address.netloc.rpartition('@')[2]}").geturl()
+        shop.publish("second")
+        assert shop.consume_one("billing") == ["second"]
+        shop.valkey.xgroup_create(shop.orders, "billing-workers", "0")
+        with pytest.raises(RuntimeError, match=r"may have been renamed.*XINFO"):
+            shop.consume_one("billing-workers")
+    finally:
+        shop.valkey.acl_deluser(user)
 
 
 @pytest.mark.long("sdks")

@@ -6,16 +6,18 @@ from dataclasses import dataclass
 from typing import Any
 
 from redis import Redis, ResponseError
+from redis.exceptions import NoPermissionError
 
 from ..consumers.messages import Message
 from ..consumers.subscriptions import Subscription
-from .renamed_groups import refuse_renamed_group
-from .running import PAUSE_S, POLL_S, Loop, log_kept_message
+from .renamed_groups import refuse_renamed_group, wait_for_other_groups
+from .running import PAUSE_S, POLL_S, Loop, StartRefused, log_kept_message
 
 FIRST_PENDING, NEW = b"0", b">"
 BATCH_SIZE = 10
+NO_POSITION = b"0-0"
 LAST_POSITION = f"{2**64 - 1}-0"
-RENAMING_ADVICE = "create it with XGROUP CREATE, at the old group's last delivered ID"
+RENAMING_ADVICE = "give it the old group's last delivered ID with XGROUP CREATE or XGROUP SETID"
 
 
 @dataclass(slots=True)
@@ -57,12 +59,31 @@ class StreamListener:
                 unsettled = waiting
 
     def _check_group(self, loop: Loop) -> None:
-        """Each listener looks at all streams, so that none begins while another one refuses."""
-        if not any(map(self._has_group, self._checked_topics)):
-            filled_topic = next(filter(self._broker.xlen, self._checked_topics), None)
+        """Each listener looks at all streams, so that none begins while another one refuses.
+
+        The table comes first, so that a group with IDs needs no right to XINFO or XLEN.
+        """
+        topics = self._checked_topics
+        may_be_renamed = bool(topics) and wait_for_other_groups(loop, self._group, self._subscription.topic)
+        if may_be_renamed and not any(map(self._has_position, topics)):
+            filled_topic = next(filter(self._broker.xlen, topics), None)
             if filled_topic:
                 refuse_renamed_group(loop, self._group, filled_topic, RENAMING_ADVICE)
         self._checked_topics = ()
+
+    def _has_position(self, topic: str) -> bool:
+        """A group that a script has created at the beginning is as new as a missing one."""
+        if not self._has_group(topic):
+            return False
+        try:
+            groups = self._broker.xinfo_groups(topic)
+        except NoPermissionError as error:
+            raise StartRefused(
+                f"the group {self._group} may have been renamed, because its table only has IDs of other groups. "
+                f"Allow XINFO on {topic} to check that. If it wasn't renamed, set is_new_group"
+            ) from error
+        name = self._group.encode()
+        return any(group["name"] == name and group["last-delivered-id"] != NO_POSITION for group in groups)
 
     def _has_group(self, topic: str) -> bool:
         """Reading nothing needs no further right of the service's user, unlike XINFO."""

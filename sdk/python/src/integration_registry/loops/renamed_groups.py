@@ -5,8 +5,8 @@ from .running import PAUSE_S, Loop, StartRefused, log
 
 
 def refuse_renamed_group(loop: Loop, group: str, topic: str, advice: str) -> None:
-    """Judge a group that the broker doesn't know, and whose topic has messages. Raises StartRefused."""
-    if _wait_for_other_groups(loop, group, topic):
+    """Judge a group that has no position, and whose topic has messages. Raises StartRefused."""
+    if wait_for_other_groups(loop, group, topic):
         raise StartRefused(
             f"the group {group} has no offsets, and the table {loop.database.table} only has IDs of other groups, so "
             f"each message of {topic} would be processed again. If the group was renamed, {advice}. "
@@ -14,7 +14,7 @@ def refuse_renamed_group(loop: Loop, group: str, topic: str, advice: str) -> Non
         )
 
 
-def _wait_for_other_groups(loop: Loop, group: str, topic: str) -> bool:
+def wait_for_other_groups(loop: Loop, group: str, topic: str) -> bool:
     """Return whether the table only has IDs of other groups."""
     first_message = Message(topic, None)
     while not loop.stopping.is_set():
