@@ -7,39 +7,14 @@ from django.urls import reverse
 
 from console.notifications import notices
 from registry.design.phrases import format_count
-from registry.inbox import task_mails
 from registry.inbox.action_rows import NEWS, ActionRow, get_page
 from registry.inbox.pending_rows import MAX_ROWS
 from registry.inbox.upkeep_tasks import select_stuck_reviews
-from registry.models import Notice
+from registry.models import Integration, Notice
 from registry.models.inbox import select_recently_approved
-from registry.support.page_paths import find_integration_slug
+from registry.notifications import kinds
 
 MAX_RECENT = 5
-REQUEST_KINDS = (
-    "review.opened",
-    "review.reminded",
-    "revision.review_due",
-    "reorganisation.requested",
-    "integration.retirement_requested",
-    "redrive.needs_person",
-    "redrive.needs_approval",
-    task_mails.KIND_PREFIX,
-)
-"""Notices that only announce a task. They are no news, also after it is done."""
-STEP_KINDS = (
-    "thread.moved",
-    "review.changes_requested",
-    "review.withdrawn",
-    "review.restarted",
-    "review.escalated",
-    "review.stuck",
-    "redrive.unattended",
-    "redrive.approved",
-    "revision.approved",
-    "integration.retirement_announced",
-)
-"""Notices that a task or a later notice about the same page replaces."""
 
 
 def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages: set[str]) -> list[ActionRow]:
@@ -48,9 +23,10 @@ def list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages
     rows: list[ActionRow] = []
     for notice in sorted(_drop_mended_reviews(latest_notices), key=lambda notice: notice.at, reverse=True):
         page = get_page(notice.url)
-        is_outdated = notice.kind in STEP_KINDS and page in covered_pages
+        nature = kinds.get_stored(notice.kind).nature
+        is_outdated = nature is kinds.STEP and page in covered_pages
         is_old = notice.read_at is not None and len(rows) >= MAX_RECENT
-        if notice.kind.startswith(REQUEST_KINDS) or is_outdated or is_old:
+        if nature is kinds.REQUEST or is_outdated or is_old:
             continue
         rows.append(notices.describe(notice))
         covered_pages.add(page)
@@ -65,10 +41,10 @@ def list_other_approvals(news: list[ActionRow]) -> list[Any]:
 
 
 def _drop_mended_reviews(latest_notices: list[Notice]) -> list[Notice]:
-    slugs = {notice: find_integration_slug(notice.url) for notice in latest_notices if notice.kind == "review.stuck"}
-    stuck_reviews = select_stuck_reviews().filter(integration__slug__in=slugs.values())
-    stuck_slugs = {review.integration.slug for review in stuck_reviews}
-    return [notice for notice in latest_notices if notice not in slugs or slugs[notice] in stuck_slugs]
+    stuck_notices = [notice for notice in latest_notices if notice.kind == kinds.REVIEW_STUCK.name]
+    ids = {notice: notice.get_subject_id(Integration) for notice in stuck_notices}
+    stuck_ids = {review.integration_id for review in select_stuck_reviews().filter(integration__in=ids.values())}
+    return [notice for notice in latest_notices if notice not in ids or ids[notice] in stuck_ids]
 
 
 def describe_changes(visits: Iterable[Any]) -> Iterator[ActionRow]:

@@ -20,8 +20,8 @@ from console.requests import PageRequest
 from registry.accounts import preferences
 from registry.inbox.action_rows import NEWS, ActionRow
 from registry.models import Notice, locks, paginate
+from registry.notifications import kinds
 from registry.notifications import notices as notice_service
-from registry.operations import upgrade_notices
 
 
 class ReadNoticesForm(ActionForm):
@@ -33,7 +33,7 @@ def describe(notice: Notice) -> ActionRow:
     url = reverse("notice", args=[notice.pk])
     text = _drop_title(notice.text, notice.title)
     row = ActionRow(NEWS, notice.at, "", "bell", notice.title, "", text, url, "Open", is_new=not notice.read_at)
-    return replace(row, is_shown_whole=notice.kind == upgrade_notices.KIND)
+    return replace(row, is_shown_whole=kinds.get_stored(notice.kind).is_shown_whole)
 
 
 def _drop_title(text: str, title: str) -> str:

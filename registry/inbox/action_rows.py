@@ -2,37 +2,14 @@
 
 from dataclasses import dataclass
 from datetime import datetime
-from enum import StrEnum, auto
 from typing import Any
 from urllib.parse import urlsplit
 
+from registry.notifications.task_kinds import TaskKind
 from registry.support.page_paths import build_path, find_integration_slug
 
 NOW, LATE, DUE, DISCUSSION, NEWS = range(5)
 """Levels of urgency, the most urgent first."""
-
-
-class TaskKind(StrEnum):
-    """Each that is mailed has its e-mail in `task_mails`."""
-
-    OUTAGE = auto()
-    DEAD_LETTERS = auto()
-    SET_DESTINATION = auto()
-    SIGN = auto()
-    SIGN_CHANGE_SET = auto()
-    SUBMIT_CHANGE_SET = auto()
-    APPROVE_REDRIVE = auto()
-    DECIDE_REDRIVE = auto()
-    REVIEW_OVERRIDE = auto()
-    RETIRE = auto()
-    CONFIRM = auto()
-    PROMOTE = auto()
-    STUCK_REVIEW = auto()
-    RETURNED_PARTY = auto()
-    REORGANISE = auto()
-    UNSIGNED = auto()
-    REVISE = auto()
-    REPLY = auto()
 
 
 @dataclass(frozen=True, slots=True)

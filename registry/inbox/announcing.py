@@ -14,11 +14,12 @@ from django.utils import timezone
 
 from registry.access import scoping
 from registry.inbox import task_mails
-from registry.inbox.action_rows import Task, TaskKind
+from registry.inbox.action_rows import Task
 from registry.inbox.tasks import load_tasks
 from registry.models import Disruption, InboxWatch, Notice, Person
-from registry.notifications import mail_batches
+from registry.notifications import kinds, mail_batches
 from registry.notifications.notices import PAGE
+from registry.notifications.task_kinds import TaskKind
 from registry.support.page_paths import build_path
 
 log = logging.getLogger(__name__)
@@ -53,9 +54,9 @@ def announce() -> None:
 def iter_notice_keys(person: Person) -> Iterator[tuple[str, str]]:
     """Yield the kind and URL of the notices that announce this person's tasks, and each kind without a URL."""
     for task in _load_visible_tasks(person):
-        yield f"{task_mails.KIND_PREFIX}{task.kind}", task.url
-        yield f"{task_mails.KIND_PREFIX}{task.kind}", ""
-        yield f"{task_mails.KIND_PREFIX}more", build_path("home")
+        yield kinds.name_task(task.kind), task.url
+        yield kinds.name_task(task.kind), ""
+        yield kinds.MORE_TASKS.name, build_path("home")
 
 
 def _load_visible_tasks(person: Person) -> list[Task]:
@@ -85,14 +86,16 @@ def _look(watch_id: int) -> None:
 
 def _drop_announced(tasks: list[Task], person: Person, *, since: datetime) -> list[Task]:
     notices = Notice.objects.filter(person=person, at__gte=since).values_list("kind", PAGE)
-    announcements = {(kind, page) for kind, page in notices if mail_batches.is_prompt(person, kind)}
+    announced_tasks: set[tuple[TaskKind, str]] = set()
+    for kind, page in notices:
+        if mail_batches.is_prompt(person, kind):
+            announced_tasks.update((task_kind, page) for task_kind in kinds.get_stored(kind).announces)
     disruptions = Disruption.objects.filter(notified_ids__contains=[person.pk])
     known_outages = set(disruptions.values_list("group", flat=True))
     remaining = []
     for task in tasks:
         if task.kind == TaskKind.OUTAGE and task.subject_id in known_outages:
             continue
-        page = urlsplit(task.url).path
-        if announcements.isdisjoint((kind, page) for kind in task_mails.ANNOUNCED_BY.get(task.kind, ())):
+        if (task.kind, urlsplit(task.url).path) not in announced_tasks:
             remaining.append(task)
     return remaining

@@ -6,8 +6,9 @@ from django.db.models import Count, Min, Q
 from django.utils import timezone
 
 from registry.design.phrases import format_count
-from registry.inbox.action_rows import DUE, LATE, Task, TaskKind
+from registry.inbox.action_rows import DUE, LATE, Task
 from registry.models import ChangeSet, Person, Review
+from registry.notifications.task_kinds import TaskKind
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
 

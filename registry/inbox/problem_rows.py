@@ -4,11 +4,12 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from registry.access import permissions
-from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, Task, TaskKind
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, NOW, Task
 from registry.models import Override, Person
 from registry.monitoring.outage_words import name_outage
 from registry.monitoring.outages import Outage
 from registry.monitoring.queue_states import QueueState
+from registry.notifications.task_kinds import TaskKind
 from registry.support.page_paths import build_path
 
 

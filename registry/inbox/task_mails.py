@@ -1,30 +1,15 @@
 """What the notice of each kind of task says."""
 
 from registry.design.phrases import format_count
-from registry.inbox.action_rows import Task, TaskKind
+from registry.inbox.action_rows import Task
 from registry.models import ChangeSet, Comment, Integration, Person, RedriveJob, Review
-from registry.notifications import briefings, redrive_notices, review_notices
+from registry.notifications import briefings, kinds, redrive_notices, review_notices
 from registry.notifications.notices import notify
+from registry.notifications.task_kinds import TaskKind
 from registry.review import grouping
 from registry.support.page_paths import build_path, find_integration_slug
 
 MAX_NOTICES = 20
-KIND_PREFIX = "task."
-ANNOUNCED_BY = {
-    TaskKind.DEAD_LETTERS: ("source.letters_arrived",),
-    TaskKind.SIGN: ("review.opened", "review.reminded"),
-    TaskKind.SIGN_CHANGE_SET: ("review.opened", "review.reminded"),
-    TaskKind.SUBMIT_CHANGE_SET: ("change_set.proposed",),
-    TaskKind.APPROVE_REDRIVE: (redrive_notices.NEEDS_APPROVAL,),
-    TaskKind.DECIDE_REDRIVE: (redrive_notices.NEEDS_PERSON, redrive_notices.UNATTENDED),
-    TaskKind.RETIRE: ("integration.retirement_requested",),
-    TaskKind.CONFIRM: ("revision.review_due",),
-    TaskKind.STUCK_REVIEW: ("review.stuck",),
-    TaskKind.REORGANISE: ("reorganisation.requested",),
-    TaskKind.REVISE: ("review.changes_requested",),
-    TaskKind.REPLY: ("thread.moved", "thread.mentioned"),
-}
-"""The notices that services send when they cause a task. Whoever got one needs no second."""
 WORDING = {
     TaskKind.OUTAGE: (
         "{title} in {detail}",
@@ -96,7 +81,7 @@ def send(person: Person, tasks: list[Task]) -> None:
             _send_worded(person, task)
     if len(tasks) > MAX_NOTICES:
         title = f"{format_count(len(tasks) - MAX_NOTICES, 'more task')} in your inbox"
-        notify([person], f"{KIND_PREFIX}more", title, "Open your inbox to see all your tasks.", build_path("home"))
+        notify([person], kinds.MORE_TASKS, title, "Open your inbox to see all your tasks.", build_path("home"))
 
 
 def _send_worded(person: Person, task: Task) -> None:
@@ -110,4 +95,4 @@ def _send_worded(person: Person, task: Task) -> None:
     elif task.kind == TaskKind.REVISE and integration and integration.current_id:
         comments = briefings.describe_open_points(integration.current_id)
     text = briefings.join_paragraphs(situation, comments, briefings.describe_integration(integration), instruction)
-    notify([person], f"{KIND_PREFIX}{task.kind}", title.strip(), text, task.url)
+    notify([person], kinds.BY_NAME[kinds.name_task(task.kind)], title.strip(), text, task.url)

@@ -13,11 +13,12 @@ from registry.dead_letters import waiting_sources
 from registry.design.phrases import format_count
 from registry.design.record.field_names import name_path
 from registry.inbox import change_set_tasks, problem_rows, upkeep_tasks
-from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, TaskKind, get_page
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, get_page
 from registry.inbox.pending_rows import MAX_ROWS, list_name_fields, load_only, load_waiting
 from registry.models import Comment, DeadLetterSource, Integration, Override, Person, RedriveJob, Review, Revision
 from registry.models import inbox as queries
 from registry.monitoring import outages
+from registry.notifications.task_kinds import TaskKind
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten, shorten_lazily
 from registry.support.value_text import as_text

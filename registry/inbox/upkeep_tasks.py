@@ -7,7 +7,7 @@ from django.db.models import OuterRef, QuerySet, Subquery
 
 from registry.access import permissions
 from registry.design.phrases import format_count
-from registry.inbox.action_rows import DISCUSSION, DUE, LATE, Task, TaskKind
+from registry.inbox.action_rows import DISCUSSION, DUE, LATE, Task
 from registry.inbox.pending_rows import MAX_ROWS
 from registry.models import (
     ME,
@@ -21,6 +21,7 @@ from registry.models import (
     inbox,
 )
 from registry.models.authoring.stages import Stage
+from registry.notifications.task_kinds import TaskKind
 from registry.releases.promotions import find_undone_rollbacks
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten

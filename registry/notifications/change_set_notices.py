@@ -16,7 +16,7 @@ from registry.models import (
     SignOff,
     Thread,
 )
-from registry.notifications import briefings, sign_requests
+from registry.notifications import briefings, kinds, sign_requests
 from registry.notifications.notices import may_open, notify, notify_each
 from registry.support.page_paths import build_path
 
@@ -41,7 +41,8 @@ def notify_change_set_opened(change_set: ChangeSet, person: Person, requests: li
         f"Unresolved comments: {open_count:,}" if open_count else "",
         "Open the page, and read the changes. Then sign them there.",
     )
-    notify([person], "review.opened", f"To sign: {change_set.title}", text, build_path("change-set", change_set.pk))
+    page = build_path("change-set", change_set.pk)
+    notify([person], kinds.REVIEW_OPENED, f"To sign: {change_set.title}", text, page, about=[change_set])
 
 
 def notify_change_set_ended(change_set: ChangeSet) -> None:
@@ -67,13 +68,22 @@ def notify_change_set_ended(change_set: ChangeSet) -> None:
             texts[person] += (
                 f"\n\nLeft out or sent back: {format_count(remaining_count, 'record')}. Continue on that page."
             )
-    notify_each(texts, "revision.approved", f"Finished: {change_set.title}", build_path("change-set", change_set.pk))
+    notify_each(
+        texts, kinds.REVISION_APPROVED, f"Finished: {change_set.title}", build_path("change-set", change_set.pk)
+    )
 
 
 def notify_change_set_proposed(change_set: ChangeSet) -> None:
     text = f"{change_set.created_by.name} has prepared a change set, and asks you to submit it.\n\n{change_set.reason}"
     page = build_path("change-set", change_set.pk)
-    notify([change_set.author], "change_set.proposed", f"To submit: {change_set.title}", text.strip(), page)
+    notify(
+        [change_set.author],
+        kinds.CHANGE_SET_PROPOSED,
+        f"To submit: {change_set.title}",
+        text.strip(),
+        page,
+        about=[change_set],
+    )
 
 
 def notify_operation_deprecated(
@@ -90,7 +100,7 @@ def notify_operation_deprecated(
     for person in members:
         names = [own.name for own in integrations if may_open(person, build_path("design", own.slug))]
         texts[person] = "\n".join([*lines, f"Your team uses it in: {join_words(names)}"])
-    notify_each(texts, "operation.deprecated", f"Deprecated: {operation}", page)
+    notify_each(texts, kinds.OPERATION_DEPRECATED, f"Deprecated: {operation}", page)
 
 
 def close_change_set_request(change_set: ChangeSet, by: Person) -> None:

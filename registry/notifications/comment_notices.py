@@ -13,7 +13,7 @@ from registry.models import (
     Revision,
     Thread,
 )
-from registry.notifications import mentions
+from registry.notifications import kinds, mentions
 from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
@@ -39,11 +39,20 @@ def _notify_participants(revision: Revision, comments: list[Comment], text: str,
     review = revision.reviews.open().defer("document").first()
     target = review or build_path("design", revision.integration.slug)
     version_name = f"{revision.integration.name} {revision.version}"
+    about = [revision.integration]
     informed_people = {by}
     for comment in comments:
         mentioned_people = mentions.find_people(comment.text) - informed_people
         title = f"{by.name} mentioned you on {version_name}"
-        notify(mentioned_people, "thread.mentioned", title, text, target, fragment=f"#thread-{comment.thread_id}")
+        notify(
+            mentioned_people,
+            kinds.THREAD_MENTIONED,
+            title,
+            text,
+            target,
+            fragment=f"#thread-{comment.thread_id}",
+            about=about,
+        )
         informed_people |= mentioned_people
     thread_ids = [comment.thread_id for comment in comments]
     is_participant = Q(pk__in=Comment.objects.filter(thread__in=thread_ids).values("by"))
@@ -51,7 +60,15 @@ def _notify_participants(revision: Revision, comments: list[Comment], text: str,
     if review:
         is_author |= Q(pk=review.submitted_by_id)
     people = set(Person.objects.filter(is_participant | is_author)) - informed_people
-    notify(people, "thread.moved", f"{by.name} on {version_name}", text, target, fragment=f"#thread-{thread_ids[0]}")
+    notify(
+        people,
+        kinds.THREAD_MOVED,
+        f"{by.name} on {version_name}",
+        text,
+        target,
+        fragment=f"#thread-{thread_ids[0]}",
+        about=about,
+    )
 
 
 def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *, writer: Person) -> None:
@@ -64,4 +81,4 @@ def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *
             paragraph += f" (proposed: {json.dumps(comment.proposal, ensure_ascii=False)})"
         paragraphs.append(paragraph)
     title = f"Not sent: your comments on {version_name}"
-    notify([writer], "thread.moved", title, "\n\n".join(paragraphs), revision.reviews.latest("round"))
+    notify([writer], kinds.THREAD_MOVED, title, "\n\n".join(paragraphs), revision.reviews.latest("round"))

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from django.utils import timezone
 
 from registry.models import DraftAside, Integration, Notice, Person, Revision
+from registry.notifications import kinds
 from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
@@ -13,7 +14,7 @@ def notify_put_aside(draft_aside: DraftAside) -> None:
     draft, by = draft_aside.revision, draft_aside.put_aside_by
     notify(
         _load_editors(draft, draft_aside.editor_ids) - {by},
-        "draft.put_aside",
+        kinds.DRAFT_PUT_ASIDE,
         f"Draft put aside: {draft.integration.name} {draft.version}",
         f"{by.name} put your draft aside. Its changes and comments are kept until you take it up again.",
         _build_url(draft_aside),
@@ -29,7 +30,7 @@ def notify_can_return(integration: Integration) -> None:
         close(draft_aside)
         notify(
             _load_editors(draft_aside.revision, draft_aside.editor_ids),
-            "draft.can_return",
+            kinds.DRAFT_CAN_RETURN,
             f"You can take up your draft again: {integration.name} {draft_aside.revision.version}",
             "No other version is open now. Take up your draft to merge its changes into the newest version.",
             _build_url(draft_aside),
@@ -39,7 +40,7 @@ def notify_can_return(integration: Integration) -> None:
 def notify_discarded(draft: Revision, *, by: Person) -> None:
     notify(
         _load_editors(draft, draft.contributions.values_list("person", flat=True)) - {by},
-        "draft.discarded",
+        kinds.DRAFT_DISCARDED,
         f"Draft discarded: {draft.integration.name} {draft.version}",
         f"{by.name} discarded a draft that you worked on.",
         build_path("changes", draft.integration.slug),
@@ -49,7 +50,7 @@ def notify_discarded(draft: Revision, *, by: Person) -> None:
 def close(draft_aside: DraftAside) -> None:
     """Mark the notices that this draft can return as read."""
     people = [draft_aside.revision.created_by_id, *draft_aside.editor_ids]
-    notices = Notice.objects.filter(person__in=people, kind="draft.can_return", url=_build_url(draft_aside))
+    notices = Notice.objects.filter(person__in=people, kind=kinds.DRAFT_CAN_RETURN.name, url=_build_url(draft_aside))
     notices.filter(read_at=None).update(read_at=timezone.now())
 
 

@@ -17,7 +17,7 @@ from registry.models import (
     SignOff,
     filter_by_permission,
 )
-from registry.notifications import briefings
+from registry.notifications import briefings, kinds
 from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
@@ -35,10 +35,11 @@ def notify_rolled_back(release: Release, withdrawn: Revision, *, is_automatic: b
         people.add(by)
     notify(
         people,
-        "release.rolled_back",
+        kinds.RELEASE_ROLLED_BACK,
         f"Rolled back: {integration.name} in {environment} to {new_version}",
         f"{actor_name} rolled {environment} back from {old_version} to {new_version}: {reason}",
         build_path("live", integration.slug, environment=release.environment.slug),
+        about=[integration, release.environment],
     )
 
 
@@ -49,10 +50,11 @@ def notify_rollout_rolled_back(rollout: Rollout) -> None:
     description = f"the rollout of {rollout.revision.version} in {rollout.environment.name}"
     notify(
         (find_responsible_people(integration) | {rollout.started_by}) - {by},
-        "release.rolled_back",
+        kinds.RELEASE_ROLLED_BACK,
         f"Rolled back: {integration.name}, {description}",
         f"{by.name if by else 'The registry'} rolled back {description}. {rollout.end_note}".strip(),
         build_path("rollout", integration.slug, rollout.pk),
+        about=[integration],
     )
 
 
@@ -65,7 +67,7 @@ def notify_state_changed(
         text = f"{by.name} {state} {integration.name}:\n\n{reason}"
     notify(
         (find_responsible_people(integration) | {requester or by}) - {by},
-        f"integration.{state}",
+        kinds.INTEGRATION_RETIRED if state == "retired" else kinds.INTEGRATION_DEPRECATED,
         f"{state.capitalize()}: {integration.name}",
         text,
         build_path("integration", integration.slug),
@@ -76,13 +78,14 @@ def notify_review_due(integration: Integration) -> None:
     """Ask the owner, or else the creator, to check the version in force."""
     notify(
         [integration.owner or integration.created_by],
-        "revision.review_due",
+        kinds.REVIEW_DUE,
         f"To check by {integration.review_due_on:%d %B}: {integration.name}",
         briefings.join_paragraphs(
             f"Is the design of {integration.name} still correct? Confirm it, or start a draft.",
             briefings.describe_integration(integration),
         ),
         build_path("confirm", integration.slug),
+        about=[integration],
     )
 
 
@@ -94,7 +97,7 @@ def notify_keyless_writes(revision: Revision, findings: list[Finding]) -> None:
     lead_in = f"In {integration.name} {revision.version}, only some operations take an idempotency key."
     notify(
         [integration.owner or integration.created_by, *leads],
-        "integration.keyless_writes",
+        kinds.KEYLESS_WRITES,
         f"Writes may be carried out twice: {integration.name}",
         "\n\n".join([lead_in, *(finding.message for finding in findings), findings[0].fix]),
         build_path("design", integration.slug),
@@ -110,7 +113,7 @@ def notify_end_is_near(integration: Integration, today: date) -> None:
     verb = "ended" if integration.ends_on < today else "ends"
     notify(
         Person.objects.filter(Q(memberships__team__slug__in=teams) | Q(pk=integration.owner_id)),
-        "integration.ending",
+        kinds.INTEGRATION_ENDING,
         f"{verb.capitalize()} on {integration.ends_on:%d %B}: {integration.name}",
         f"{integration.name} is deprecated, and {verb} on {integration.ends_on:%d %B %Y}. Stop using it. "
         "Its settings stay live until someone retires it.",
@@ -130,17 +133,19 @@ def notify_retirement_requested(integration: Integration) -> None:
     )
     notify(
         approvers - {by},
-        "integration.retirement_requested",
+        kinds.RETIREMENT_REQUESTED,
         f"To approve: retire {integration.name}",
         text,
         build_path("retire", integration.slug),
+        about=[integration],
     )
     notify(
         find_responsible_people(integration) - approvers - {by},
-        "integration.retirement_announced",
+        kinds.RETIREMENT_ANNOUNCED,
         f"Retirement requested: {integration.name}",
         text,
         build_path("integration", integration.slug),
+        about=[integration],
     )
 
 
@@ -148,7 +153,7 @@ def notify_retirement_declined(integration: Integration, requested_by: Person, *
     """Notify the users responsible for the integration, and the requester, that it isn't retired."""
     notify(
         (find_responsible_people(integration) | {requested_by}) - {by},
-        "integration.retirement_declined",
+        kinds.RETIREMENT_DECLINED,
         f"Not retired: {integration.name}",
         f"{by.name} ended the request to retire {integration.name}. It stays in use.",
         build_path("integration", integration.slug),
@@ -160,7 +165,7 @@ def notify_source_read(source: FollowedSource) -> None:
     integration = source.integration
     notify(
         filter(None, (source.followed_by, integration.owner)),
-        f"description.{source.outcome}",
+        kinds.DESCRIPTION_FAILED if source.outcome == source.Outcome.FAILED else kinds.DESCRIPTION_CHANGED,
         f"API description {source.outcome}: {integration.name}",
         f"{source.url}\n\n{source.detail}",
         build_path("design", integration.slug) + "#descriptions",
@@ -171,7 +176,7 @@ def notify_differences(integration: Integration, lines: list[str]) -> None:
     """Notify all users responsible for the integration that what runs contradicts its design."""
     notify(
         find_responsible_people(integration),
-        "observation.started",
+        kinds.OBSERVATION_STARTED,
         f"Differs from its design: {integration.name}",
         "\n\n".join(lines),
         build_path("integration", integration.slug) + "?show=observed#observed",
@@ -181,7 +186,7 @@ def notify_differences(integration: Integration, lines: list[str]) -> None:
 def notify_outage(integration: Integration, environment: Environment, text: str) -> None:
     title = f"Outage in {environment.name}: {integration.name}"
     page = build_path("integration", integration.slug) + f"?environment={environment.slug}"
-    notify(find_responsible_people(integration), "observation.started", title, text, page)
+    notify(find_responsible_people(integration), kinds.OBSERVATION_STARTED, title, text, page)
 
 
 def find_responsible_people(integration: Integration) -> set[Person]:

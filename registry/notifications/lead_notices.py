@@ -6,7 +6,7 @@ from registry.access import scoping, signing_teams
 from registry.design.diff import Verdict, compare
 from registry.design.record.field_names import rename_labels
 from registry.models import IndexedSystem, Person, Review, System
-from registry.notifications import briefings, sign_requests
+from registry.notifications import briefings, kinds, sign_requests
 from registry.notifications.notices import notify
 
 
@@ -23,7 +23,7 @@ def notify_readers(review: Review, verdict: Verdict) -> None:
             sign_requests.format_list("What breaks:", verdict.breaking, sign_requests.MAX_LINES),
             f"{name} is not a party. If the change affects it, tell {review.submitted_by.name} before it is approved.",
         )
-        notify(_list_leads(review, [team]), "consumer.affected", f"A change can break {name}", text, review)
+        notify(_list_leads(review, [team]), kinds.CONSUMER_AFFECTED, f"A change can break {name}", text, review)
 
 
 def notify_reworded(review: Review) -> None:
@@ -37,7 +37,7 @@ def notify_reworded(review: Review) -> None:
         "If the meaning has changed, comment on the review. Its approver can ask for all signatures.",
     )
     title = f"New wording: {review.integration.name} {review.version}"
-    notify(_list_party_leads(review), "review.reworded", title, text, review)
+    notify(_list_party_leads(review), kinds.REVIEW_REWORDED, title, text, review)
 
 
 def notify_new_address(review: Review) -> None:
@@ -56,7 +56,7 @@ def notify_new_address(review: Review) -> None:
         "If an address is wrong, comment on the review.",
     )
     title = f"New contact or dashboard: {review.integration.name} {review.version}"
-    notify(_list_party_leads(review), "review.new_address", title, text, review)
+    notify(_list_party_leads(review), kinds.REVIEW_NEW_ADDRESS, title, text, review)
 
 
 def _list_party_leads(review: Review) -> list[Person]:

@@ -10,8 +10,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from registry.models import Integration, Notice, OutboxMessage, Person
-from registry.notifications import briefings, later_news, open_requests, recipients
-from registry.support.page_paths import find_integration_slug
+from registry.notifications import briefings, kinds, open_requests, recipients
 
 BURST = "burst"
 DAILY = "daily"
@@ -21,44 +20,11 @@ MAX_BURST = timedelta(minutes=5)
 DAILY_HOUR_UTC = 6
 MAX_IN_FULL = 20
 MAX_MERGED = 2_000
-NEWS_KINDS = (
-    "revision.approved",
-    "review.withdrawn",
-    "review.restarted",
-    "review.signature_withdrawn",
-    "thread.moved",
-    "integration.deprecated",
-    "integration.retired",
-    "integration.retirement_declined",
-    "observation.started",
-    "description.",
-)
-"""The beginnings of the kinds that ask nothing of their reader. All others are mailed at once."""
-URGENT_KINDS = (
-    "contract.broken",
-    "task.outage",
-    "override.ending",
-    "redrive.needs_",
-    "task.decide_redrive",
-    "redrive.unattended",
-    "check.failed",
-    "consumer.stuck",
-    "file.late",
-    "release.rolled_back",
-    "source.letters_arrived",
-    "task.dead_letters",
-    *open_requests.SIGN_REQUESTS,
-    "task.",
-    "integration.retirement_requested",
-    "reorganisation.requested",
-    "review.changes_requested",
-)
-"""The beginnings of the kinds that come first in an e-mail, in their order."""
 
 
 def is_prompt(person: Person, kind: str) -> bool:
     """False for news that the person reads later or never."""
-    return not kind.startswith(NEWS_KINDS) or person.news_mail == Person.NewsMail.AT_ONCE
+    return kinds.get_stored(kind).urgency != kinds.CAN_WAIT or person.news_mail == Person.NewsMail.AT_ONCE
 
 
 def choose_batch(person: Person, kind: str) -> str | None:
@@ -80,18 +46,17 @@ def build_payloads(notices: Iterable[Notice]) -> list[dict[str, Any]]:
         if batch := choose_batch(notice.person, notice.kind):
             address = notice.person.email
             background = ""
-            # Only in the e-mail: the inbox shows comments as news, where each row would repeat it.
-            if notice.kind.startswith("thread."):
-                background = describe_once(find_integration_slug(notice.url) or "")
+            if kinds.get_stored(notice.kind).describes_integration:
+                background = describe_once(notice.get_subject_id(Integration))
             text = briefings.join_paragraphs(notice.text, background, settings.PUBLIC_URL.rstrip("/") + notice.url)
             mail = {"to": address, "subject": notice.title, "text": text, "kind": notice.kind, "batch": batch}
             mails.setdefault((address, notice.title, text), {**mail, "notices": []})["notices"].append(notice.pk)
     return [mails[key] for key in sorted(mails)]
 
 
-def _describe_integration(slug: str) -> str:
+def _describe_integration(integration_id: int) -> str:
     integrations = Integration.objects.select_related("in_force", "current")
-    return briefings.describe_integration(integrations.filter(slug=slug).first())
+    return briefings.describe_integration(integrations.filter(pk=integration_id).first())
 
 
 def compute_due_time(batch: str | None, now: datetime) -> datetime:
@@ -137,7 +102,8 @@ def keep_permitted(message: OutboxMessage) -> bool:
     permitted = open_requests.keep_open(permitted)
     is_unchanged = len(permitted) == len(keys)
     for notice in permitted:
-        if news := later_news.describe(notice):
+        describe_news = kinds.get_stored(notice.kind).overtaken_by
+        if describe_news and (news := describe_news(notice)):
             notice.text, is_unchanged = briefings.join_paragraphs(notice.text, news), False
     if is_unchanged:
         return True
@@ -150,16 +116,9 @@ def keep_permitted(message: OutboxMessage) -> bool:
     return True
 
 
-def _rank(kind: str) -> int:
-    for position, beginning in enumerate(URGENT_KINDS):
-        if kind.startswith(beginning):
-            return position
-    return len(URGENT_KINDS) + kind.startswith(NEWS_KINDS)
-
-
 def _merge(payloads: list[dict[str, Any]]) -> dict[str, Any]:
     """The most urgent gives the subject. After the first ones, each has only its subject and its link."""
-    mails = sorted(payloads, key=lambda mail: _rank(mail["kind"]))
+    mails = sorted(payloads, key=lambda mail: kinds.get_stored(mail["kind"]).urgency)
     sections = [f"{mail['subject']}\n\n{mail['text']}" for mail in mails[:MAX_IN_FULL]]
     subjects_by_link: dict[str, list[str]] = {}
     for mail in mails[MAX_IN_FULL:]:

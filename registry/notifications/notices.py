@@ -1,24 +1,17 @@
 """Delivers notices, in the console and optionally by e-mail. The modules `*_notices` write them."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
-from django.db.models import CharField, Func, Value
+from django.db.models import CharField, Func, Model, Value
 from django.utils import timezone
 
 from registry.access import scoping
 from registry.design import secret_text
-from registry.models import (
-    ChangeSetEntry,
-    Integration,
-    Notice,
-    Person,
-    Review,
-)
-from registry.notifications import mail_batches, outbox, review_links
+from registry.models import ChangeSet, ChangeSetEntry, Integration, Notice, Person, Review
+from registry.notifications import kinds, mail_batches, outbox, review_links
+from registry.notifications.kinds import NoticeKind
 from registry.support.page_paths import build_path, find_integration_slug
 
-CHANGE_SET_KINDS = ("review.opened", "review.reminded", "review.escalated", "review.withdrawn", "revision.approved")
-"""For a review in a change set, these lead to the set, so that the inbox has one row for it."""
 PAGE = Func("url", Value("^[^?#]*"), function="substring", output_field=CharField())
 """The address of a notice without its query and fragment."""
 
@@ -40,13 +33,37 @@ def mark_seen(person: Person, newest: Notice) -> None:
 
 
 def notify(
-    people: Iterable[Person], kind: str, title: str, text: str, target: str | Review, *, fragment: str = ""
+    people: Iterable[Person],
+    kind: NoticeKind,
+    title: str,
+    text: str,
+    target: str | Review,
+    *,
+    fragment: str = "",
+    about: Sequence[Model] = (),
 ) -> None:
-    """`target` is the address of a page, or a round, to which each recipient has a link of their own."""
-    notify_each(dict.fromkeys(people, text), kind, title, target, fragment=fragment)
+    """`target` is the address of a page, or a round, to which each recipient has a link of their own.
+
+    `about` is the subject: the rows that the functions of the kind look at. A round brings its integration.
+    """
+    notify_each(dict.fromkeys(people, text), kind, title, target, fragment=fragment, about=about)
 
 
-def notify_each(texts: dict[Person, str], kind: str, title: str, target: str | Review, *, fragment: str = "") -> None:
+def notify_each(
+    texts: dict[Person, str],
+    kind: NoticeKind,
+    title: str,
+    target: str | Review,
+    *,
+    fragment: str = "",
+    about: Sequence[Model] = (),
+) -> None:
+    if isinstance(target, Review):
+        about = [target.integration]
+    if kinds.BY_NAME.get(kind.name) is not kind:
+        raise ValueError(f"{kind.name} has no row in `kinds`")
+    if kind.needs_subject and not about:
+        raise ValueError(f"a notice of the kind {kind.name} needs a subject")
     candidates = sorted(texts, key=lambda person: person.pk)
     if not candidates:
         return
@@ -55,14 +72,16 @@ def notify_each(texts: dict[Person, str], kind: str, title: str, target: str | R
     else:
         urls = dict.fromkeys(candidates, target)
     urls = {person: url + fragment for person, url in urls.items() if may_open(person, url)}
-    if isinstance(target, Review) and kind in CHANGE_SET_KINDS:
+    if isinstance(target, Review) and kind.leads_to_change_set:
         for key in ChangeSetEntry.objects.filter(review=target).values_list("change_set", flat=True):
             urls = dict.fromkeys(urls, build_path("change-set", key))
+            about = [ChangeSet(pk=key)]
+    subject = {row._meta.model_name: row.pk for row in about}
     title = secret_text.mask(title)
     texts = {person: secret_text.mask(text) for person, text in texts.items()}
     now = timezone.now()
     notices = Notice.objects.bulk_create(
-        Notice(person=person, kind=kind, title=title[:300], text=texts[person], url=url, at=now)
+        Notice(person=person, kind=kind.name, title=title[:300], text=texts[person], url=url, subject=subject, at=now)
         for person, url in urls.items()
     )
     if mails := mail_batches.build_payloads(notices):

@@ -1,30 +1,13 @@
 """Whether someone may still be mailed a notice. Their rights can change while the e-mail waits."""
 
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 
 from allauth.socialaccount.models import SocialAccount
 
 from registry.access import permissions, scoping
 from registry.models import Notice, Person, filter_by_permission
+from registry.notifications import kinds
 
-RIGHTS_BY_KIND: dict[str, Callable[[Person], bool]] = {
-    "change_set.proposed": permissions.may_edit,
-    "redrive.needs_approval": lambda person: permissions.may_redrive(person) or permissions.may_release(person),
-    "redrive.needs_person": permissions.may_redrive,
-    "reorganisation.requested": permissions.may_decide_reorganisations,
-    "review.escalated": permissions.may_change,
-    "revision.review_due": permissions.may_change,
-    "task.decide_redrive": permissions.may_redrive,
-    "task.outage": permissions.may_override,
-    "task.promote": permissions.may_release,
-    "task.reorganise": permissions.may_decide_reorganisations,
-    "task.retire": permissions.may_release,
-    "task.review_override": permissions.may_end_override,
-    "task.submit_change_set": permissions.may_edit,
-    "upgrade.switches_removed": permissions.may_manage_catalog,
-    "webhook.gone": permissions.may_manage_catalog,
-}
-"""The permission that a recipient needs, by kind of notice. `open_requests` checks those to sign."""
 HOW_TO_JOIN = (
     "You have to set up your account before you can open the link below. To do that, follow the link in the e-mail "
     "“Integration registry: Set up your account”. If you can't find that e-mail, or its link has expired, ask "
@@ -36,9 +19,10 @@ def may_be_mailed(notice: Notice, address: str) -> bool:
     person = notice.person
     if not person.is_active or person.email != address or not scoping.is_visible(notice, person):
         return False
-    if notice.kind.startswith("task.") and not permissions.may_change(person):
+    kind = kinds.get_stored(notice.kind)
+    if kind.is_task and not permissions.may_change(person):
         return False
-    return RIGHTS_BY_KIND.get(notice.kind, permissions.may_read)(person)
+    return kind.may_be_mailed(person)
 
 
 def explain_invitation(notice_ids: Collection[int]) -> str:

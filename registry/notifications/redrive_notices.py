@@ -7,13 +7,10 @@ from django.db import transaction
 from registry.access import permissions, scoping
 from registry.design.phrases import format_count, join_words
 from registry.models import Person, RedriveJob, filter_by_permission
-from registry.notifications import briefings
+from registry.notifications import briefings, kinds
+from registry.notifications.kinds import NoticeKind
 from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
-
-NEEDS_APPROVAL = "redrive.needs_approval"
-NEEDS_PERSON = "redrive.needs_person"
-UNATTENDED = "redrive.unattended"
 
 
 def is_attended(job: RedriveJob) -> bool:
@@ -43,39 +40,42 @@ def ask_for_approval(job: RedriveJob, candidates: Iterable[Person]) -> None:
         "Open the page, and check what would be sent. Then choose “Approve and send”, or cancel the redrive.",
     )
     title = f"To approve: redrive {format_count(job.total, 'message')} of {source.owner.name}"
-    notify(approvers, NEEDS_APPROVAL, title, text, build_path("redrive", job.pk))
+    notify(approvers, kinds.REDRIVE_NEEDS_APPROVAL, title, text, build_path("redrive", job.pk), about=[job])
 
 
 def notify_approved(job: RedriveJob, *, by: Person) -> None:
-    _notify_decision(job, "approved", "Sending starts now, and you will be told the result.", by=by)
+    _notify_decision(
+        job, kinds.REDRIVE_APPROVED, "approved", "Sending starts now, and you will be told the result.", by=by
+    )
 
 
 def notify_cancelled(job: RedriveJob, *, by: Person) -> None:
-    _notify_decision(job, "cancelled", "Messages that were not sent are still in the list of dead letters.", by=by)
+    effect = "Messages that were not sent are still in the list of dead letters."
+    _notify_decision(job, kinds.REDRIVE_CANCELLED, "cancelled", effect, by=by)
 
 
-def _notify_decision(job: RedriveJob, decision: str, effect: str, *, by: Person) -> None:
+def _notify_decision(job: RedriveJob, kind: NoticeKind, decision: str, effect: str, *, by: Person) -> None:
     if by == job.requested_by or not scoping.is_visible(job, job.requested_by):
         return
     source = job.source
     text = f"{by.name} {decision} your redrive from {source.place} in {source.broker.environment.name}. {effect}"
     title = f"{decision.capitalize()}: redrive {job.pk} of {source.owner.name}"
-    notify([job.requested_by], f"redrive.{decision}", title, text, build_path("redrive", job.pk))
+    notify([job.requested_by], kind, title, text, build_path("redrive", job.pk), about=[job])
 
 
-def notify_redrive(job: RedriveJob, kind: str, title: str, summary: str) -> None:
+def notify_redrive(job: RedriveJob, kind: NoticeKind, title: str, summary: str) -> None:
     source = job.source
     text = f"{summary}\n\nFrom {source.place} to {join_words(job.topics)}, in {source.broker.environment.name}."
     people = [job.requested_by]
     if not is_attended(job):
         people = _list_stand_ins(job)
         text += f" {job.requested_by.name} requested it, but no longer has permission to redrive."
-        if kind == NEEDS_PERSON:
-            kind = UNATTENDED
+        if kind == kinds.REDRIVE_NEEDS_PERSON:
+            kind = kinds.REDRIVE_UNATTENDED
             RedriveJob.objects.filter(pk=job.pk).update(is_unattended=True)
-    if kind in (NEEDS_PERSON, UNATTENDED):
+    if kind in (kinds.REDRIVE_NEEDS_PERSON, kinds.REDRIVE_UNATTENDED):
         text = briefings.join_paragraphs(text, briefings.describe_integration(source.integration))
-    notify(people, kind, f"{title}: {source.place}", text, build_path("redrive", job.pk))
+    notify(people, kind, f"{title}: {source.place}", text, build_path("redrive", job.pk), about=[job])
 
 
 def announce_unattended() -> None:
@@ -86,7 +86,7 @@ def announce_unattended() -> None:
         with transaction.atomic():
             if outdated.update(is_unattended=is_unattended) and is_unattended:
                 summary = job.get_question_display() or "It is paused."
-                notify_redrive(job, NEEDS_PERSON, f"Redrive {job.pk} needs you", summary)
+                notify_redrive(job, kinds.REDRIVE_NEEDS_PERSON, f"Redrive {job.pk} needs you", summary)
 
 
 def _list_stand_ins(job: RedriveJob) -> list[Person]:

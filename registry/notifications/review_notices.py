@@ -23,7 +23,8 @@ from registry.models import (
     filter_by_permission,
 )
 from registry.models.review.reviews import ReviewQuerySet
-from registry.notifications import briefings, round_changes, sign_requests
+from registry.notifications import briefings, kinds, round_changes, sign_requests
+from registry.notifications.kinds import NoticeKind
 from registry.notifications.notices import notify, notify_each
 from registry.support.page_paths import build_path
 
@@ -60,7 +61,7 @@ def _request_signatures(review: Review, roles: dict[Person, Role], verdict: Verd
         if roles[person] == Role.AUTHOR:
             lead_in = f"{_format_name(review)} needs your signature as its author."
         texts[person] = f"{lead_in}\n\n{briefing}"
-    notify_each(texts, "review.opened", f"To sign: {_format_name(review)}", review)
+    notify_each(texts, kinds.REVIEW_OPENED, f"To sign: {_format_name(review)}", review)
 
 
 def _brief_signers(review: Review, roles: dict[Person, Role], verdict: Verdict | None = None) -> dict[Person, str]:
@@ -84,14 +85,14 @@ def send_reminder(review: Review, roles: dict[Person, Role], *, by: Person | Non
     if by:
         lead_in += f" {by.name} sends you this reminder."
     texts = {person: f"{lead_in}\n\n{briefing}" for person, briefing in _brief_signers(review, roles).items()}
-    notify_each(texts, "review.reminded", f"Still to sign: {_format_name(review)}", review)
+    notify_each(texts, kinds.REVIEW_REMINDED, f"Still to sign: {_format_name(review)}", review)
 
 
 def send_escalation(review: Review, people: Iterable[Person], missing: str) -> None:
     """Notify all users who can help to get an overdue review signed."""
     notify(
         people,
-        "review.escalated",
+        kinds.REVIEW_ESCALATED,
         f"Overdue: {_format_name(review)}",
         briefings.join_paragraphs(
             f"The review of {_format_name(review)} was due on {review.due_at:%d %B}. Missing signatures: {missing}.",
@@ -107,7 +108,7 @@ def notify_review_stuck(review: Review, obstacle: str) -> None:
     is_concerned = Q(pk__in=(review.submitted_by_id, review.integration.owner_id))
     people = Person.objects.filter(filter_by_permission("manage_catalog") | is_concerned)
     text = briefings.join_paragraphs(obstacle, briefings.describe_record(review.record))
-    notify(people, "review.stuck", f"Can't finish: {_format_name(review)}", text, review)
+    notify(people, kinds.REVIEW_STUCK, f"Can't finish: {_format_name(review)}", text, review)
 
 
 def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], sentences: list[str]) -> None:
@@ -122,8 +123,8 @@ def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], se
             lines.append(f"And {len(sentences) - MAX_LISTED_CHANGES:,} more.")
         text = "\n".join(lines)
         external = {person for person in people if person.is_restricted}
-        notify(people - external, "consumer.affected", title, text, review)
-        notify(external, "consumer.affected", title, text, build_path("integration", slug))
+        notify(people - external, kinds.CONSUMER_AFFECTED, title, text, review)
+        notify(external, kinds.CONSUMER_AFFECTED, title, text, build_path("integration", slug))
 
 
 def notify_delegation_used(review: Review, sign_off: SignOff) -> None:
@@ -131,9 +132,9 @@ def notify_delegation_used(review: Review, sign_off: SignOff) -> None:
     holder = sign_off.authority
     role = sign_off.get_role_display().lower()
     text = f"{sign_off.printed_name} signed {_format_name(review)} as {role} on your behalf."
-    notify([holder], "delegation.used", f"Signed for you: {_format_name(review)}", text, review)
+    notify([holder], kinds.DELEGATION_USED, f"Signed for you: {_format_name(review)}", text, review)
     text = f"You signed {_format_name(review)} as {role} on behalf of {holder.name}."
-    notify([sign_off.person], "delegation.used", f"Signed for {holder.name}: {_format_name(review)}", text, review)
+    notify([sign_off.person], kinds.DELEGATION_USED, f"Signed for {holder.name}: {_format_name(review)}", text, review)
 
 
 def notify_signature_withdrawn(review: Review, sign_off: SignOff, reason: str) -> None:
@@ -141,7 +142,7 @@ def notify_signature_withdrawn(review: Review, sign_off: SignOff, reason: str) -
     role = sign_off.get_role_display().lower()
     notify(
         {*_select_authors(review), sign_off.authority} - {sign_off.person},
-        "review.signature_withdrawn",
+        kinds.SIGNATURE_WITHDRAWN,
         f"Signature withdrawn: {_format_name(review)}",
         f"{sign_off.person.name} withdrew their signature as {role}.\n\n{reason}".strip(),
         review,
@@ -154,7 +155,7 @@ def notify_approved(review: Review, *, held_environments: list[Environment]) -> 
     name = f"{review.integration.name} {review.revision.version}"
     notify(
         _select_authors(review) | signed_people,
-        "revision.approved",
+        kinds.REVISION_APPROVED,
         f"Approved: {name}",
         f"{name} is approved. {_describe_reach(review.revision, held_environments)}",
         review,
@@ -183,22 +184,22 @@ def notify_changes_requested(review: Review) -> None:
         HOW_TO_REVISE,
     )
     _notify_round_ended(
-        review, authors, "review.changes_requested", "Changes requested", action, briefings.join_paragraphs(*paragraphs)
+        review, authors, kinds.CHANGES_REQUESTED, "Changes requested", action, briefings.join_paragraphs(*paragraphs)
     )
 
 
 def notify_review_withdrawn(review: Review) -> None:
     action = f"withdrew {_format_name(review)} from review:"
-    _notify_round_ended(review, list_requested_signers(review), "review.withdrawn", "Withdrawn", action)
+    _notify_round_ended(review, list_requested_signers(review), kinds.REVIEW_WITHDRAWN, "Withdrawn", action)
 
 
 def notify_review_restarted(old_round: Review) -> None:
     action = f"started a new round of {old_round.integration.name}."
-    _notify_round_ended(old_round, _select_authors(old_round), "review.restarted", "Restarted", action)
+    _notify_round_ended(old_round, _select_authors(old_round), kinds.REVIEW_RESTARTED, "Restarted", action)
 
 
 def _notify_round_ended(
-    review: Review, people: Iterable[Person], kind: str, outcome: str, action: str, next_steps: str = ""
+    review: Review, people: Iterable[Person], kind: NoticeKind, outcome: str, action: str, next_steps: str = ""
 ) -> None:
     """Notify these people. Those whose signature became void are told too, but without the next steps."""
     assert review.ended_by is not None
@@ -220,9 +221,9 @@ def close_sign_request(review: Review, by: Person) -> None:
 
 
 def _select_sign_requests(review: Review) -> QuerySet[Notice]:
-    kinds = ("review.opened", "review.reminded", "review.escalated")
+    names = (kinds.REVIEW_OPENED.name, kinds.REVIEW_REMINDED.name, kinds.REVIEW_ESCALATED.name)
     return Notice.objects.filter(
-        kind__in=kinds, url__startswith=build_path("review", review.integration.slug), read_at__isnull=True
+        kind__in=names, url__startswith=build_path("review", review.integration.slug), read_at__isnull=True
     )
 
 

@@ -9,10 +9,11 @@ from registry.design.alerts.routes import CHANNELS, plan_alerts
 from registry.design.phrases import join_words
 from registry.models import DeadLetterSource, HouseRule, OutboxMessage, Person, filter_by_permission
 from registry.monitoring import designs
+from registry.notifications import kinds
 from registry.notifications.notices import notify
 from registry.support.page_paths import build_path
 
-KIND = "upgrade.switches_removed"
+KIND = kinds.SWITCHES_REMOVED.name
 TITLE = "The upgrade has changed how this registry behaves"
 WITHOUT_0_4 = (
     "“Compatibility with 0.4.0” was on, and is gone. Fetch your generated files and alert routes again. If an "
@@ -40,7 +41,13 @@ def announce_removed_switches() -> None:
     note.delete()
     if paragraphs := list(_describe_changes(note.payload)):
         administrators = Person.objects.filter(filter_by_permission("manage_catalog"), is_machine=False)
-        notify(administrators, KIND, TITLE, "\n\n".join(paragraphs), build_path("manual-page", "upgrading"))
+        notify(
+            administrators,
+            kinds.SWITCHES_REMOVED,
+            TITLE,
+            "\n\n".join(paragraphs),
+            build_path("manual-page", "upgrading"),
+        )
 
 
 def _describe_changes(switches: dict[str, Any]) -> Iterator[str]:

@@ -55,8 +55,3 @@ def build_checks_path(slug: str) -> str:
 def find_integration_slug(path: str) -> str | None:
     match = re.match(r"/integrations/([^/]+)/", path)
     return match and match[1]
-
-
-def find_change_set_key(path: str) -> int | None:
-    match = re.match(r"/change-sets/(\d+)/", path)
-    return int(match[1]) if match else None

@@ -9,7 +9,7 @@ from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.results import describe_return_time
 from registry.models import DeadLetter, RedriveItem, RedriveJob
 from registry.models.dead_letters.redrives import IS_SENT
-from registry.notifications import redrive_notices
+from registry.notifications import kinds, redrive_notices
 
 
 def send_due() -> None:
@@ -35,14 +35,14 @@ def _send(job: RedriveJob) -> None:
     progress = jobs.get_progress(job)
     summary = _summarize(job, progress)
     if job.is_report_due:
-        kind, title = "redrive.needs_person", f"Redrive {job.pk} needs you"
+        kind, title = kinds.REDRIVE_NEEDS_PERSON, f"Redrive {job.pk} needs you"
         summary = f"{job.get_question_display()} {summary}"
     else:
-        kind, title = "redrive.concluded", f"Result of redrive {job.pk}"
+        kind, title = kinds.REDRIVE_CONCLUDED, f"Result of redrive {job.pk}"
         if progress.result_unknown or progress.uncertain:
             summary += " Check the consumer's log, and decide about those that aren't known."
     summary += _explain(progress)
-    jobs.record_event(kind, job, by=None, summary=summary, question=job.question, progress=asdict(progress))
+    jobs.record_event(kind.name, job, by=None, summary=summary, question=job.question, progress=asdict(progress))
     redrive_notices.notify_redrive(job, kind, title, summary)
 
 

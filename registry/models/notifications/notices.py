@@ -17,6 +17,8 @@ class Notice(models.Model):
     title = models.CharField(max_length=300)
     text = models.TextField(blank=True)
     url = models.CharField(max_length=500)
+    subject = models.JSONField(default=dict, null=True)
+    """The IDs of the rows that it is about, by the name of their model. A trigger replaces null, using `url`."""
     at = models.DateTimeField()
     read_at = models.DateTimeField(null=True)
 
@@ -26,6 +28,13 @@ class Notice(models.Model):
             models.Index(fields=("person", "-id"), name="notice_by_person"),
             models.Index(fields=("person",), condition=Q(read_at__isnull=True), name="notice_unread"),
         )
+
+    def get_subject_id(self, model: type[models.Model]) -> int:
+        """Without such a subject, return 0, which is the ID of no row."""
+        return int((self.subject or {}).get(model._meta.model_name, 0))
+
+    def select_subject[Row: models.Model](self, model: type[Row]) -> models.QuerySet[Row]:
+        return model._default_manager.filter(pk=self.get_subject_id(model))
 
 
 class InboxWatch(models.Model):

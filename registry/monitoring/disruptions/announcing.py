@@ -52,7 +52,7 @@ def announce() -> None:
     _store([disruption.row for disruption in disruptions if not disruption.is_over(now)], read_kinds)
     _record_events(disruptions)
     for message, readers in readers_by_message.items():
-        notify(readers, message.kind, message.title, message.text, message.page)
+        notify(readers, message.kind, message.title, message.text, message.page, about=message.about)
 
 
 def _load_disruptions(kind: Kind, now: datetime) -> list[TrackedDisruption]:
@@ -164,5 +164,9 @@ def _record_events(disruptions: list[TrackedDisruption]) -> None:
         summary = f"{symptom.name}: {symptom.problem}" if symptom.state is State.FAILING else symptom.name
         details = {"environment": symptom.environment.slug, **symptom.event_data, "summary": summary}
         events.record(
-            disruption.event_kind, by=None, integration=symptom.integration, subject=symptom.event_subject, data=details
+            disruption.event_kind.name,
+            by=None,
+            integration=symptom.integration,
+            subject=symptom.event_subject,
+            data=details,
         )

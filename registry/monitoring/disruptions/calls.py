@@ -6,6 +6,7 @@ from registry.models import DisruptionWatch, Environment, Integration
 from registry.models.monitoring.health import Health, select_health
 from registry.monitoring import outage_words, outages
 from registry.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, Symptom
+from registry.notifications import kinds
 from registry.support.page_paths import build_path
 from registry.telemetry.current import Doubt, Reading, is_failing_share
 
@@ -94,7 +95,7 @@ KIND = Kind(
     name="calls",
     read=read_symptoms,
     title="Broken",
-    failure_kind="contract.broken",
-    recovery_kind="contract.recovered",
+    failure_kind=kinds.CONTRACT_BROKEN,
+    recovery_kind=kinds.CONTRACT_RECOVERED,
     recovery_text=f"Few or no calls have failed for at least {CALM_MINUTES} minutes.",
 )

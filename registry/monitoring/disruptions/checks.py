@@ -10,6 +10,7 @@ from registry.monitoring import outages
 from registry.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.monitoring.promises import promise
 from registry.monitoring.promises.testing import judge_check
+from registry.notifications import kinds
 from registry.support.page_paths import build_checks_path
 from registry.telemetry.current import Reading
 
@@ -46,7 +47,7 @@ KIND = Kind(
     name="checks",
     read=read_symptoms,
     title="Check failed",
-    failure_kind="check.failed",
-    recovery_kind="check.recovered",
+    failure_kind=kinds.CHECK_FAILED,
+    recovery_kind=kinds.CHECK_RECOVERED,
     records_events=False,
 )

@@ -9,6 +9,7 @@ from registry.models import DisruptionWatch, Environment, Integration
 from registry.models.monitoring.messages import Postponement, load_production_postponements
 from registry.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, Symptom
 from registry.monitoring.promises import progress
+from registry.notifications import kinds
 from registry.support.page_paths import build_path
 
 
@@ -48,7 +49,7 @@ KIND = Kind(
     name="consumers",
     read=read_symptoms,
     title="Stuck consumer",
-    failure_kind="consumer.stuck",
-    recovery_kind="consumer.recovered",
+    failure_kind=kinds.CONSUMER_STUCK,
+    recovery_kind=kinds.CONSUMER_RECOVERED,
     recovery_text=f"No message has waited long for at least {CALM_MINUTES} minutes.",
 )

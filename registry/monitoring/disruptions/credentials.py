@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterator
 
 from registry.models import DisruptionWatch, SyntheticCheck
 from registry.monitoring.disruptions.symptoms import Kind, State, Symptom
+from registry.notifications import kinds
 from registry.support.page_paths import build_path
 
 
@@ -31,6 +32,6 @@ KIND = Kind(
     name="credentials",
     read=read_symptoms,
     title="Check can't sign in",
-    failure_kind="check.failed",
+    failure_kind=kinds.CHECK_FAILED,
     records_events=False,
 )

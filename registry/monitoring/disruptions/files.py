@@ -8,6 +8,7 @@ from django.utils import timezone
 from registry.file_deliveries.histories import MAX_LISTED, load_histories, load_terms
 from registry.models import DisruptionWatch, Environment, FileFeed, Integration
 from registry.monitoring.disruptions.symptoms import Kind, State, Symptom
+from registry.notifications import kinds
 from registry.support.page_paths import build_path
 
 MAX_AGE = timedelta(days=3)
@@ -44,4 +45,4 @@ def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom
         )
 
 
-KIND = Kind(name="files", read=read_symptoms, title="Late file", failure_kind="file.late", forgotten_after=MAX_AGE)
+KIND = Kind(name="files", read=read_symptoms, title="Late file", failure_kind=kinds.FILE_LATE, forgotten_after=MAX_AGE)

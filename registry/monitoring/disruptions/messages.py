@@ -3,19 +3,23 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from django.db.models import Model
+
 from registry.design.phrases import keep_first
 from registry.models import Person
 from registry.monitoring.disruptions.tracking import TrackedDisruption
+from registry.notifications.kinds import NoticeKind
 from registry.support.page_paths import build_path
 
 MAX_LINES = 10
 
 
 class Message(NamedTuple):
-    kind: str
+    kind: NoticeKind
     title: str
     text: str
     page: str
+    about: tuple[Model, ...]
 
 
 def describe_failure(disruptions: Sequence[TrackedDisruption], reader: Person) -> Message:
@@ -35,7 +39,8 @@ def describe_recovery(disruptions: Sequence[TrackedDisruption], reader: Person) 
     recovered = [
         disruption for disruption in disruptions if disruption.row.has_recovered and disruption.kind.recovery_kind
     ]
-    if not recovered:
+    kind = recovered[0].kind.recovery_kind if recovered else None
+    if kind is None:
         return None
     lines = {disruption: "No recovery was seen." for disruption in disruptions if not disruption.row.has_recovered}
     title = "Partly recovered" if lines else "Recovered"
@@ -43,17 +48,22 @@ def describe_recovery(disruptions: Sequence[TrackedDisruption], reader: Person) 
         title = "Better, but above the signed level"
     for disruption in recovered:
         lines[disruption] = disruption.symptom.remaining_problem or disruption.kind.recovery_text
-    return _build(recovered[0].kind.recovery_kind, title, lines, reader)
+    return _build(kind, title, lines, reader)
 
 
-def _build(kind: str, title: str, sentences: dict[TrackedDisruption, str], reader: Person) -> Message:
+def _build(kind: NoticeKind, title: str, sentences: dict[TrackedDisruption, str], reader: Person) -> Message:
     named = list(sentences)
     first, group_name = named[0].symptom, named[0].announced_name
     of_first_record = [disruption for disruption in named if disruption.symptom.integration == first.integration]
     if reader.is_external:
         # Their notice is hidden when they lose the record that it leads to, so it names no other.
         named = of_first_record
-    page = first.page if named == of_first_record else build_path("problems")
+    page = build_path("problems")
+    about: tuple[Model, ...] = (first.environment,)
+    if named == of_first_record:
+        page = first.page
+        if first.integration:
+            about += (first.integration,)
     lines = [f"{disruption.symptom.name}: {sentences[disruption]}" for disruption in named]
     lines = keep_first(lines, MAX_LINES, "And {} more.", total=len(sentences))
-    return Message(kind, f"{title}: {group_name} in {first.environment.name}", "\n".join(lines), page)
+    return Message(kind, f"{title}: {group_name} in {first.environment.name}", "\n".join(lines), page, about)

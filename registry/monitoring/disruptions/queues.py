@@ -11,6 +11,7 @@ from registry.models import DeadLetterSource, DisruptionWatch
 from registry.monitoring import queue_states
 from registry.monitoring.disruptions.symptoms import Kind, State, Symptom
 from registry.monitoring.queue_counts import QUEUE
+from registry.notifications import kinds
 from registry.support.page_paths import build_path
 
 
@@ -70,6 +71,6 @@ KIND = Kind(
     name="queues",
     read=read_symptoms,
     title="Dead letters",
-    failure_kind="source.letters_arrived",
+    failure_kind=kinds.LETTERS_ARRIVED,
     forgotten_after=timedelta(hours=1),
 )

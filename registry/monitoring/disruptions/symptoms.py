@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 from enum import Enum, auto
 
 from registry.models import DisruptionWatch, Environment, Integration
+from registry.notifications.kinds import NoticeKind
 
 CALM_MINUTES = 15
 
@@ -61,9 +62,9 @@ class Kind:
     read: Callable[[Collection[str], DisruptionWatch], Iterable[Symptom]]
     """Returns the symptoms of what fails and of these keys, except what is gone. The number of queries is fixed."""
     title: str
-    failure_kind: str
-    recovery_kind: str = ""
-    """The kind of the notification and event for a recovery. If empty, recoveries aren't announced."""
+    failure_kind: NoticeKind
+    recovery_kind: NoticeKind | None = None
+    """The kind of the notification and event for a recovery. Without one, recoveries aren't announced."""
     recovery_text: str = f"It has worked for at least {CALM_MINUTES} minutes."
     records_events: bool = True
     forgotten_after: timedelta = timedelta(days=1)

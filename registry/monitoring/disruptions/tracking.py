@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 
 from registry.models import Disruption, Person
 from registry.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, Symptom
+from registry.notifications.kinds import NoticeKind
 
 DORMANT_AFTER = timedelta(hours=1)
 JOINS_WITHIN = timedelta(hours=6)
@@ -19,8 +20,8 @@ class TrackedDisruption:
     kind: Kind
     symptom: Symptom
     row: Disruption
-    event_kind: str = ""
-    """Set if it has just begun or recovered."""
+    event_kind: NoticeKind | None = None
+    """Set if it has just begun or recovered. The event has the name of the notice."""
     is_news: bool = False
     owners: set[Person] = field(default_factory=set)
     explanations: list[str] = field(default_factory=list)

@@ -6,6 +6,7 @@ from typing import Any
 from registry.access import permissions
 from registry.audit import events
 from registry.models import Override, Person, Rollout, ScheduledRelease
+from registry.notifications import kinds
 from registry.notifications.integration_notices import find_responsible_people
 from registry.notifications.notices import notify
 from registry.notifications.override_notices import notify_extended
@@ -13,6 +14,8 @@ from registry.releases.plans.notes import describe_ending, describe_later_ending
 from registry.releases.plans.plan import Ending, get_owner
 from registry.support.page_paths import build_path
 from registry.support.validation import MAX_REMARK_LENGTH
+
+NOTICE_KINDS = {"override": kinds.OVERRIDE_ENDED, "rollout": kinds.ROLLOUT_ENDED, "schedule": kinds.SCHEDULE_ENDED}
 
 
 def close_override(override: Override, note: str, *, by: Person | None, at: datetime) -> None:
@@ -76,7 +79,8 @@ def warn_owner(ending: Ending, schedule: ScheduledRelease) -> None:
     work = ending.work
     title = f"{ending.kind.capitalize()} will end early: {work.integration.name} in {work.environment.name}"
     text = f"{describe_later_ending(schedule, ending)} {schedule.scheduled_by.name} has scheduled it."
-    notify(find_owners(work), "release.scheduled", title, text, build_path(ending.kind, work.integration.slug, work.pk))
+    page = build_path(ending.kind, work.integration.slug, work.pk)
+    notify(find_owners(work), kinds.RELEASE_SCHEDULED, title, text, page)
 
 
 def tell_owner_of_reversal(override: Override, cause: str) -> None:
@@ -85,7 +89,7 @@ def tell_owner_of_reversal(override: Override, cause: str) -> None:
     page = f"{build_path('live', integration.slug)}?environment={environment.slug}"
     notify(
         find_owners(override),
-        "override.ended",
+        kinds.OVERRIDE_ENDED,
         title,
         f"{cause} {describe_reverted_override(override)}",
         page,
@@ -107,7 +111,7 @@ def tell_owner(ending: Ending, cause: str = "") -> None:
         outcome = "ended in part" if ending.contracts else "ended"
         page = build_path(ending.kind, integration.slug, work.pk)
     title = f"{ending.kind.capitalize()} {outcome}: {integration.name} in {work.environment.name}"
-    notify(find_owners(work), f"{ending.kind}.ended", title, f"{cause} {describe_ending(ending)}".strip(), page)
+    notify(find_owners(work), NOTICE_KINDS[ending.kind], title, f"{cause} {describe_ending(ending)}".strip(), page)
 
 
 def _record(

@@ -40,7 +40,7 @@ from registry.models import (
     RedriveJob,
     Webhook,
 )
-from registry.notifications import notices, redrive_notices
+from registry.notifications import kinds, notices, redrive_notices
 from registry.review import log_reading
 from tests import letters, sample_data
 from tests.access import company
@@ -215,12 +215,12 @@ def earlier_release():
     def build_earlier_event(kind, *, data, **more):
         return build_event(kind, data={names.get(key, key): value for key, value in data.items()}, **more)
 
-    def notify_earlier(people, kind, title, text, path):
-        if kind == redrive_notices.NEEDS_APPROVAL:
+    def notify_earlier(people, kind, title, text, path, **more):
+        if kind == kinds.REDRIVE_NEEDS_APPROVAL:
             text = text.replace("Why it needs", f"Reason for sending: {quote('send')}\nWhy it needs")
         else:
             text += f"\n\nZoe wrote: {quote('decide')}"
-        notify(people, kind, title, text, path)
+        notify(people, kind, title, text, path, **more)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(reasons, "_create", lambda source, text, **_: text)

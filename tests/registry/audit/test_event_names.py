@@ -8,6 +8,8 @@ import pytest
 
 import registry
 from registry.audit import event_names, webhook_queue
+from registry.monitoring.disruptions import announcing
+from registry.notifications import kinds
 from tests.source_modules import list_service_files
 
 HOME = Path(registry.__file__).parent
@@ -17,13 +19,8 @@ PLACES = [*SERVICES, HOME / "admin.py", HOME / "models" / "audit.py"]
 WITHOUT_EVENTS = {
     "event_names.py",
     "announcements.py",
-    "notices.py",
-    "mail_batches.py",
-    "open_requests.py",
     "proposing.py",
     "queue_counts.py",
-    "recipients.py",
-    "upgrade_notices.py",
     "upgrade_schedules.py",
 }
 """Modules that only refer to the events of others, or that name kinds of notices or fields."""
@@ -40,10 +37,14 @@ EARLIER_KINDS = {"organisation.compatibility_changed", "revision.defaults_kept"}
 
 @pytest.mark.long("authoring")
 def test_exactly_the_recorded_event_kinds_have_descriptions() -> None:
-    literal_kinds: set[str] = set()
+    named_like_notices = [kinds.REDRIVE_NEEDS_PERSON, kinds.REDRIVE_CONCLUDED]
+    for disruption in announcing.KINDS:
+        if disruption.records_events:
+            named_like_notices += filter(None, (disruption.failure_kind, disruption.recovery_kind))
+    literal_kinds = {kind.name for kind in named_like_notices}
     dynamic_modules: set[str] = set()
     for path in PLACES:
-        if path.name in WITHOUT_EVENTS or path.match("notifications/*_notices.py") or path.match("promises/*.py"):
+        if path.name in WITHOUT_EVENTS or path.match("notifications/kinds.py") or path.match("promises/*.py"):
             continue
         tree = ast.parse(path.read_text(encoding="utf-8"))
         literal_kinds |= set(find_kinds(tree))

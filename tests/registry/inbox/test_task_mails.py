@@ -16,9 +16,9 @@ from registry.accounts import delegations, passwords
 from registry.authoring import lifecycle
 from registry.dead_letters import ledger
 from registry.inbox import announcing
-from registry.inbox.action_rows import TaskKind
 from registry.inbox.tasks import load_tasks
 from registry.models import DeadLetter, DeadLetterSource, Notice, OutboxMessage, Person, Role
+from registry.notifications.task_kinds import TaskKind
 from registry.review import invitations, reminders
 from registry.review.invitations import Position
 from tests import letters, sample_data

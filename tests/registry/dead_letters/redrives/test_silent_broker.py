@@ -9,9 +9,9 @@ from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import consumption, waves
 from registry.inbox import tasks
-from registry.inbox.action_rows import TaskKind
 from registry.models import DeadLetterSource, RedriveJob
 from registry.monitoring import queue_states
+from registry.notifications.task_kinds import TaskKind
 from tests import letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.progressing import run_cycles
