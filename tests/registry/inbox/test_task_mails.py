@@ -136,7 +136,7 @@ def test_a_redrive_is_decided_from_its_mail_and_its_requester_hears_it(button, d
     press(zoe, mails["zoe"], button, note="I have read the log.")
     answer = receive_mails()["olga"]
     assert f"Zoe Zimmer {decision} your redrive" in answer
-    assert "I have read the log." in answer
+    assert "I have read the log." not in answer
 
 
 @pytest.mark.long("authoring")
