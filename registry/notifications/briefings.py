@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from django.db.models import OuterRef, Subquery
 
 from registry.design.diff.consequence import format_names
-from registry.design.phrases import format_count
+from registry.design.phrases import format_count, keep_first
 from registry.design.record import DesignRecord
 from registry.design.record.field_names import name_path
 from registry.models import Comment, Integration, System, Thread
@@ -62,14 +62,14 @@ def describe_open_points(revision_id: int) -> str:
     for first_id, last_id in points[:MAX_POINTS]:
         comment_ids += [first_id, last_id]
     comments = Comment.objects.with_changes().select_related("by", "thread").in_bulk(comment_ids)
-    paragraphs = [f"{format_count(len(points), 'unresolved comment')}:"]
+    texts = []
     for first_id, last_id in points[:MAX_POINTS]:
-        paragraphs.append(f"- {describe_comment(comments[first_id])}")
+        reply = ""
         if last_id != first_id:
-            paragraphs.append(f"  {comments[last_id].by.name} replied: {_quote_comment(comments[last_id])}")
-    if len(points) > MAX_POINTS:
-        paragraphs.append(f"- and {len(points) - MAX_POINTS:,} more")
-    return join_paragraphs(*paragraphs)
+            reply = f"  {comments[last_id].by.name} replied: {_quote_comment(comments[last_id])}"
+        texts.append(join_paragraphs(f"- {describe_comment(comments[first_id])}", reply))
+    heading = f"{format_count(len(points), 'unresolved comment')}:"
+    return join_paragraphs(heading, *keep_first(texts, MAX_POINTS, "- and {} more", total=len(points)))
 
 
 def describe_comment(comment: Comment) -> str:

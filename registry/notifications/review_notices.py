@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from registry.access import scoping
 from registry.design.diff import Verdict
-from registry.design.phrases import join_words
+from registry.design.phrases import join_words, keep_first
 from registry.models import (
     Contribution,
     Environment,
@@ -118,10 +118,8 @@ def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], se
         members = Q(memberships__team__slug__in=list(teams)) | Q(pk=integration.owner_id)
         people = set(Person.objects.filter(members).exclude(pk=review.submitted_by_id))
         title = f"A provider's change can break {integration.name}"
-        lines = [f"{integration.name} uses what changes:\n", *sentences[:MAX_LISTED_CHANGES]]
-        if len(sentences) > MAX_LISTED_CHANGES:
-            lines.append(f"And {len(sentences) - MAX_LISTED_CHANGES:,} more.")
-        text = "\n".join(lines)
+        lines = keep_first(sentences, MAX_LISTED_CHANGES, "And {} more.")
+        text = "\n".join([f"{integration.name} uses what changes:\n", *lines])
         external = {person for person in people if person.is_restricted}
         notify(people - external, kinds.CONSUMER_AFFECTED, title, text, review)
         notify(external, kinds.CONSUMER_AFFECTED, title, text, build_path("integration", slug))

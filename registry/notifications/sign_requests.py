@@ -10,7 +10,7 @@ from registry.access.signers import Candidates, choose_signers, get_signed_ids, 
 from registry.design.change_sets.summaries import Line, Summary, summarize
 from registry.design.diff import Verdict
 from registry.design.diff.consequence import format_names
-from registry.design.phrases import format_count, join_words
+from registry.design.phrases import format_count, join_words, keep_first
 from registry.design.record.field_names import rename_labels
 from registry.models import Person, Review, Role
 from registry.notifications import briefings
@@ -109,12 +109,10 @@ def format_list(heading: str, texts: list[str], limit: int, *, shows_counts: boo
     if not texts:
         return ""
     counts = Counter(texts)
-    rows = [heading]
+    rows = []
     for text, count in list(counts.items())[:limit]:
         row = f"- {Truncator(text).chars(MAX_LINE_LENGTH)}"
         if shows_counts:
             row += f" ({format_count(count, 'record')})"
         rows.append(row)
-    if len(counts) > limit:
-        rows.append(f"- and {len(counts) - limit:,} more")
-    return "\n".join(rows)
+    return "\n".join([heading, *keep_first(rows, limit, "- and {} more", total=len(counts))])
