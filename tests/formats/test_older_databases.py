@@ -71,7 +71,7 @@ JUDGE_CHANGES = """
 from registry.design.record.documents import replace_value
 from registry.models import Person
 from registry.authoring import revisions
-from registry.services import requirements
+from registry.signing import requirements
 from registry.set_up import organisation
 base = integration.in_force
 reworded = replace_value(base.record, "overview.purpose", "Other words.")
