@@ -4,6 +4,7 @@ import re
 from fnmatch import fnmatchcase
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
+from typing import Any
 
 from grimp import ImportGraph
 from importlinter import Contract, ContractCheck, output
@@ -18,7 +19,7 @@ class ListedFaults(Contract):
     def list_faults(self, graph: ImportGraph) -> list[str]:
         raise NotImplementedError
 
-    def check(self, graph: ImportGraph, verbose: bool) -> ContractCheck:
+    def check(self, graph: ImportGraph, verbose: bool, **options: Any) -> ContractCheck:
         faults = self.list_faults(graph)
         return ContractCheck(kept=not faults, metadata={"faults": faults})
 
