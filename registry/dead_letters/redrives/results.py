@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping
 from datetime import datetime, timedelta
 
 from django.db import models, transaction
-from django.db.models import Case, F, Q, QuerySet, Value, When
+from django.db.models import Case, F, Max, Q, QuerySet, Value, When
 from django.utils import timezone
 
 from registry.dead_letters import ledger
@@ -82,12 +82,26 @@ def record_doubt(items: QuerySet[RedriveItem], doubt: str) -> None:
 
 def doubt_unrecognizable(job: RedriveJob) -> None:
     """Only its body identifies a message without an ID, and a consumer may change the body when it fails."""
-    is_followed = Q(attempts__claimed_at__lt=F("job__source__unrecognized_at"))
-    has_no_id = Q(letter__wire_id__startswith=GENERATED_ID)
+    has_no_id = Q(wire_id__startswith=GENERATED_ID)
     if BROKERS[job.source.broker.kind].assigns_message_ids:
-        has_no_id |= Q(letter__wire_id=F("letter__position"))
-    items = job.items.filter(IS_SENT, is_followed, has_no_id, letter__state=State.PUBLISHED, doubt="")
-    record_doubt(items, UNRECOGNIZED_REASON)
+        has_no_id |= Q(wire_id=F("position"))
+    letters_without_id = job.source.letters.filter(has_no_id).order_by()
+    is_followed = Q(attempts__claimed_at__lt=F("job__source__unrecognized_at"))
+    published_letters = letters_without_id.filter(state=State.PUBLISHED)
+    items = job.items.filter(IS_SENT, is_followed, letter__in=published_letters, doubt="")
+    consumers = set(items.values_list("letter__consumer", flat=True))
+    if not consumers:
+        return
+    unknown_letters = letters_without_id.filter(parent=None, harvested_at__gte=job.requested_at)
+    for failed_in, collected_at in unknown_letters.values_list("consumer").annotate(Max("harvested_at")):
+        related_consumers = [consumer for consumer in consumers if _may_be_same(consumer, failed_in)]
+        earlier_items = items.filter(letter__consumer__in=related_consumers, attempts__claimed_at__lte=collected_at)
+        record_doubt(earlier_items, UNRECOGNIZED_REASON)
+
+
+def _may_be_same(consumer: str, other_consumer: str) -> bool:
+    """A consumer may be unnamed, and its name may get a suffix in a retry topic."""
+    return consumer.startswith(other_consumer) or other_consumer.startswith(consumer)
 
 
 def keep_doubts(items: QuerySet[RedriveItem]) -> None:

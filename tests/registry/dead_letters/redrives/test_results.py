@@ -106,6 +106,20 @@ def test_second_failure_is_recognized_without_headers(letter, source, body, key,
 
 
 @pytest.mark.long("dead_letters")
+@pytest.mark.parametrize(
+    ("group", "state"), [("mailer", "presumed_resolved"), ("payment-workers", "uncertain"), ("", "uncertain")]
+)
+def test_only_its_own_consumer_puts_a_message_without_an_id_in_doubt(source, stream, start_redrive, group, state):
+    DeadLetterSource.objects.update(consumer_header="group")
+    letters.create_letter(source, wire_id="reg:1", consumer="payment-workers")
+    run_cycles(start_redrive())
+    stream.consume()
+    letters.collect(source, BrokerMessage("900", b"other", (("stream", "other"), ("group", group), ("error", "boom"))))
+    wait()
+    assert list_states(source) == [state, "open"]
+
+
+@pytest.mark.long("dead_letters")
 def test_changed_message_with_the_attempt_number_leaves_the_result_unknown(letter, source, stream):
     letters.collect(source, BrokerMessage("900", b"changed", ((ATTEMPT, str(letter.redrive_attempts.get().pk)),)))
     stream.consume()
