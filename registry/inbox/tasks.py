@@ -158,8 +158,8 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[Task]:
             question = job.get_question_display() or "It is paused."
             urgency, text, action = LATE, f"{job.source.place}: {question}", "Decide"
             kind = TaskKind.DECIDE_REDRIVE
-        if job.question == RedriveJob.Question.BLOCKED:
-            # It continues by itself once the broker answers.
+        if job.question in (RedriveJob.Question.BLOCKED, RedriveJob.Question.FULL):
+            # It continues by itself once the broker takes messages.
             action = "Open"
         yield Task(
             urgency,

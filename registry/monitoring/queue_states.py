@@ -243,6 +243,8 @@ def _list_redrive_remarks(row: Mapping[str, Any]) -> list[Remark]:
             label, predicate = "Redrive awaits approval", "awaits approval"
         elif job["question"] == RedriveJob.Question.BLOCKED:
             label, predicate = "Redrive waits for the broker", "waits for the broker"
+        elif job["question"] == RedriveJob.Question.FULL:
+            label, predicate = "Redrive waits for room", "waits for room"
         else:
             label, predicate = "Redrive needs an answer", "needs an answer"
         held_count = _complete(job["held"], stored_count)

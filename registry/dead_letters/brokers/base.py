@@ -107,6 +107,10 @@ class BrokerBusy(BrokerError):
     """The broker accepts no messages for now. Nothing was sent."""
 
 
+class DestinationFull(BrokerBusy):
+    """The broker works, but the destination has no room until its consumers take messages."""
+
+
 class SendingForbidden(BrokerError):
     """The registry's user may not send to the place."""
 
@@ -274,7 +278,9 @@ class SendOutcome:
     position: str = ""
     """Where a log stored the message: see `BrokerMessage.full_position`. For RabbitMQ, see `rabbitmq_receipts`."""
     broker_run: str = ""
-    """Shows later whether the broker was restarted or replaced since. Only then can it have lost its latest writes."""
+    """The broker's state at that time. It shows later whether the broker was restarted or replaced since, and whether
+    a consumer can have skipped the message.
+    """
 
 
 class MessageBatch(Protocol):
@@ -413,7 +419,7 @@ class Broker(Protocol):
         """Send one message, and wait until the broker accepts or refuses it.
 
         Content that can't be carried is reported as UNSENDABLE instead of raised, since it would fail each time. A
-        BrokerError is only raised if nothing has been sent yet, such as BrokerBusy if the destination is full.
+        BrokerError is only raised if nothing has been sent yet, such as DestinationFull.
         """
 
     def close(self) -> None: ...
@@ -433,11 +439,11 @@ class LogBroker:
         raise NotImplementedError
 
     @abstractmethod
-    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+    def confirm_passed(self, group: str, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
         """Yield a receipt for each of these messages, whose positions a group has passed.
 
-        A group also passes a message that the log has lost. So a message was only taken if it is still there, or if
-        an acknowledgement has deleted it.
+        A group also passes a message that the log has lost, or that it was made to skip. So a message was only taken
+        if the group has read its way past it, and if it is still there or the group's acknowledgement has deleted it.
         """
 
     def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
@@ -456,7 +462,7 @@ class LogBroker:
             else:
                 receipts[message] = TAKEN
         deadline = time.monotonic() + MAX_LOOKUP_S
-        for message, receipt in self.confirm_passed(passed) if passed else ():
+        for message, receipt in self.confirm_passed(group, passed) if passed else ():
             receipts[message] = receipt
             if time.monotonic() > deadline:
                 break
@@ -466,6 +472,9 @@ class LogBroker:
     def describe_loss(self, doubt: str = "") -> Receipt:
         note = f"It is no longer in {self.name}, so its consumer may never have received it. {doubt}"
         return Receipt(Evidence.GONE, note.strip())
+
+    def describe_skip(self, group: str, doubt: str) -> Receipt:
+        return Receipt(Evidence.GONE, f"The consumer group {group} may have passed it without receiving it. {doubt}")
 
     def take(
         self, limit: int, *, on_exclusive: Callable[[], None] | None = None

@@ -14,7 +14,7 @@ class Answer(StrEnum):
 class Hazard(NamedTuple):
     answer: Answer
     reason: str = ""
-    """The setting that makes it possible, or why that isn't known."""
+    """The setting that makes it possible, why that isn't known, or what the settings don't show."""
 
 
 NO_HAZARD = Hazard(Answer.NO)
@@ -23,4 +23,4 @@ NO_HAZARD = Hazard(Answer.NO)
 def find_worst(hazards: Iterable[Hazard]) -> Hazard:
     """What isn't known is worst, because nothing guards against it."""
     order = (Answer.NO, Answer.YES, Answer.UNKNOWN)
-    return max(sorted(hazards), key=lambda hazard: order.index(hazard.answer), default=NO_HAZARD)
+    return max(sorted(hazards), key=lambda hazard: (order.index(hazard.answer), bool(hazard.reason)), default=NO_HAZARD)

@@ -186,7 +186,7 @@ class Kafka(LogBroker, Broker):
                 unread.add(position)
         return unread
 
-    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+    def confirm_passed(self, group: str, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
         bounds = self._fetch_bounds()
         stored: dict[tuple[int, int], list[SentMessage]] = {}
         for message in messages:

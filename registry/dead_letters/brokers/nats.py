@@ -5,12 +5,14 @@ import base64
 import json
 import re
 import threading
+import time
 from bisect import bisect_left
-from collections.abc import Coroutine, Generator, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Coroutine, Generator, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property
+from itertools import batched
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit, urlunsplit
 
@@ -30,6 +32,7 @@ from .base import (
     BrokerError,
     BrokerMessage,
     Depth,
+    DestinationFull,
     Headers,
     ListedQueue,
     LogBroker,
@@ -48,10 +51,13 @@ from .base import (
     get_header,
     to_text,
 )
-from .hazards import Answer, Hazard
+from .hazards import Answer, Hazard, find_worst
+from .nats_copies import Copy, list_copies
+from .nats_deliveries import Consumer, Deliveries
 from .nats_description import NATS_ID
 from .nats_limits import MAX_OVERHEAD, Limits
-from .receipts import TAKEN, Receipt, SentMessage
+from .nats_subjects import reads
+from .receipts import TAKEN, Receipt, SentMessage, parse_run, write_run
 
 REGISTRY_HEADER_PREFIX = "nats:"
 """The prefix of headers that the registry adds to a message it found. Clients can't send such names."""
@@ -65,6 +71,11 @@ NEW_ID_NOTE = "Sent with a new Nats-Msg-Id, because the stream still remembers t
 NEWLINES = frozenset("\r\n")
 FRAME = len("NATS/1.0\r\n\r\n")
 TIMEOUT_S = 10
+SIDE_TIMEOUT_S = 2
+"""For questions that only accompany sending, because NATS doesn't answer one that isn't permitted."""
+STREAMS_AT_ONCE = 100
+SOURCE_HEADER_SIZE = 512
+"""A stream adds a header to each message that it copies from a source."""
 MARKER = "Nats-Marker-Reason"
 """Only the markers that NATS leaves in place of deleted messages have this header."""
 
@@ -120,6 +131,8 @@ class JetStream(LogBroker, Broker):
         self.name = self.stream_name = place.name
         domain = dict(parse_qsl(urlsplit(place.url).query)).get("domain", "")
         self.api = f"$JS.{domain}.API" if domain else "$JS.API"
+        self._may_list_consumers = True
+        self._copied_sequences: dict[str, int] = {}
         # The client needs an event loop, which runs in a thread of its own.
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever, name="nats", daemon=True)
@@ -145,10 +158,13 @@ class JetStream(LogBroker, Broker):
         return (consumer.num_pending or 0) + (consumer.num_ack_pending or 0)
 
     def list_places(self) -> list[ListedQueue]:
+        return [ListedQueue(name) for name in self._list_stream_names() if not name.startswith(("KV_", "OBJ_"))]
+
+    def _list_stream_names(self) -> list[str]:
         names: list[str] = []
         while page := self._wait(self._call_api("NAMES", "", offset=len(names)))["streams"]:
             names += page
-        return [ListedQueue(name) for name in names if not name.startswith(("KV_", "OBJ_"))]
+        return names
 
     def check_destination(self) -> None:
         self._wait(self._call_api("INFO", self._find_stream_name()))
@@ -156,19 +172,48 @@ class JetStream(LogBroker, Broker):
     def list_readers(self) -> list[str]:
         return [consumer["name"] for consumer in self._list_consumers(self._find_stream_name())]
 
-    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+    def confirm_passed(self, group: str, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+        # In this order, a message that arrives in between can't be missing from the consumers' counts.
         stream = self._wait(self._call_api("INFO", self._find_stream_name()))
-        created_at = datetime.fromisoformat(stream["created"])
+        name = stream["config"]["name"]
+        deliveries = Deliveries(stream, self._list_consumers(name))
+        consumer = next((consumer for consumer in deliveries.consumers if consumer["name"] == group), None)
         for message in messages:
-            if stored := self._wait(self._fetch_message(stream["config"]["name"], int(message.position))):
-                is_same = message.attempt and get_header(stored.headers, ATTEMPT) == message.attempt
-                yield message, TAKEN if is_same else self.describe_loss()
-            elif stream["config"]["retention"] == "limits" or message.sent_at < created_at:
-                yield message, self.describe_loss()
+            if consumer is None:
+                yield message, self.describe_skip(group, "The consumer was deleted.")
+            elif stored := self._wait(self._fetch_message(name, int(message.position))):
+                yield message, self._judge_stored(consumer, message, stored)
             else:
-                # The other kinds of streams delete a message when it is acknowledged.
-                is_same_run = message.broker_run == self._name_run(stream)
-                yield message, TAKEN if is_same_run else self.describe_loss(RESTARTED)
+                yield message, self._judge_deleted(consumer, message, deliveries)
+
+    def _judge_stored(self, consumer: Consumer, message: SentMessage, stored: BrokerMessage) -> Receipt:
+        """A consumer gets each stored message that fits its filter, from the one at which it began."""
+        if not message.attempt or get_header(stored.headers, ATTEMPT) != message.attempt:
+            return self.describe_loss()
+        config = consumer["config"]
+        if not reads(config, _get_subject(stored)):
+            return self.describe_skip(consumer["name"], "Its filter leaves out the message's subject.")
+        if not _began_before(consumer, stored):
+            return self.describe_skip(consumer["name"], "The consumer may have begun at a later message.")
+        return TAKEN
+
+    def _judge_deleted(self, consumer: Consumer, message: SentMessage, deliveries: Deliveries) -> Receipt:
+        stream = deliveries.stream
+        if stream["config"]["retention"] == "limits" or message.sent_at < datetime.fromisoformat(stream["created"]):
+            return self.describe_loss()
+        run, counts = parse_run(message.broker_run)
+        doubt = deliveries.find_doubt(consumer, message, counts) if run == self._name_run(stream) else RESTARTED
+        return self.describe_loss(doubt) if doubt else TAKEN
+
+    def _record_run(self, subject: str) -> str:
+        stream = self._destination
+        consumers = []
+        if stream["config"]["retention"] != "limits" and self._may_list_consumers:
+            try:
+                consumers = self._list_consumers(stream["config"]["name"], SIDE_TIMEOUT_S)
+            except PermissionMissing:
+                self._may_list_consumers = False
+        return write_run(self._name_run(stream), Deliveries(stream, consumers).count_before(subject))
 
     def _name_run(self, stream: Mapping[str, Any]) -> str:
         """A server gets a new ID when it starts. It only tells that to its own clients, which in a cluster vary."""
@@ -183,36 +228,103 @@ class JetStream(LogBroker, Broker):
         """The stream that stores what is sent, as it was at the first question."""
         return self._wait(self._call_api("INFO", self._find_stream_name()))
 
-    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+    @cached_property
+    def _streams(self) -> list[Any] | BrokerError:
+        """The settings of all streams, since a stream doesn't name those that copy it. A refusal is kept too."""
         try:
-            return Limits.parse(self._destination["config"]).assess_removal()
+            configs = []
+            for names in batched(self._list_stream_names(), STREAMS_AT_ONCE, strict=False):
+                configs += self._wait(self._fetch_configs(names))
         except BrokerError as error:
-            return Hazard(Answer.UNKNOWN, str(error))
+            return error
+        return configs
+
+    async def _fetch_configs(self, names: Sequence[str]) -> list[Any]:
+        requests = [self._call_api("INFO", name, timeout_s=SIDE_TIMEOUT_S) for name in names]
+        configs = []
+        for reply in await asyncio.gather(*requests, return_exceptions=True):
+            if not isinstance(reply, BaseException):
+                configs.append(reply["config"])
+            elif not isinstance(reply, NotFoundError):
+                raise reply
+        return configs
+
+    def _list_stores(self, subject: str) -> list[Copy]:
+        """List the destination's stream, and the streams that are known to copy the subject from it."""
+        config = self._destination["config"]
+        streams = [] if isinstance(self._streams, BrokerError) else self._streams
+        return [Copy(Limits.parse(config), is_certain=True), *list_copies(config, streams, subject)]
+
+    def _assess(self, subject: str, assess_limits: Callable[[Limits], Hazard]) -> list[Hazard]:
+        try:
+            hazards = [store.weaken(assess_limits(store.limits)) for store in self._list_stores(subject)]
+        except BrokerError as error:
+            return [Hazard(Answer.UNKNOWN, str(error))]
+        if isinstance(self._streams, BrokerError):
+            hazards.append(Hazard(Answer.UNKNOWN, f"Other streams may get a copy. {self._streams}"))
+        return hazards
+
+    def assess_removal(self, message: OutgoingMessage) -> Hazard:
+        return find_worst(self._assess(message.routing_key or self.name, Limits.assess_removal))
 
     def assess_replacement(self) -> Hazard:
-        try:
-            return Limits.parse(self._destination["config"]).assess_replacement()
-        except BrokerError as error:
-            return Hazard(Answer.UNKNOWN, str(error))
+        """One stream that certainly keeps values is enough to have each message compared."""
+        subject = self.name if "." in self.name else ">"
+        hazards = self._assess(subject, Limits.assess_replacement)
+        return next((hazard for hazard in hazards if hazard.answer is Answer.YES), find_worst(hazards))
 
     def has_newer_value(self, message: OutgoingMessage) -> bool:
-        stream, subject = self._destination["config"]["name"], message.routing_key or self.name
-        latest = self._wait(self._fetch_message(stream, 0, last_by_subj=subject))
-        return latest is not None and latest.body != message.body
+        subject = message.routing_key or self.name
+        owner, *copies = self._list_stores(subject)
+        keepers = [copy for copy in copies if copy.limits.assess_replacement().answer is Answer.YES]
+        if not keepers and owner.limits.assess_replacement().answer is not Answer.YES:
+            if isinstance(self._streams, BrokerError):
+                raise self._streams
+            return False
+        # The newer value may still be on its way to a copy, or may only be left there.
+        for store in (owner, *keepers):
+            latest = self._wait(self._fetch_message(store.limits.name, 0, last_by_subj=subject))
+            if latest is not None and latest.body != message.body:
+                return True
+        return False
 
-    def _require_room(self, subject: str, size: int) -> None:
-        """At a limit, the stream would confirm the message, and silently delete older ones."""
-        limits = Limits.parse(self._destination["config"])
+    def _require_room(self, subject: str, size: int) -> dict[str, int]:
+        """At a limit, a stream would store the message, and silently delete older ones.
+
+        Return the sequence number that each limited copy has at least, once it has stored the message.
+        """
+        owner, *copies = self._list_stores(subject)
+        self._require_room_in(owner.limits, subject, size)
+        next_sequences = {}
+        for limits, is_certain in copies:
+            if is_certain and limits.assess_removal().answer is Answer.YES:
+                next_sequences[limits.name] = self._await_copy(limits.name) + 1
+                self._require_room_in(limits, subject, size + SOURCE_HEADER_SIZE)
+        return next_sequences
+
+    def _await_copy(self, name: str) -> int:
+        """Wait until the stream has copied what was sent before, and return its last sequence number."""
+        deadline = time.monotonic() + SIDE_TIMEOUT_S
+        while time.monotonic() < deadline:
+            stream = self._wait(self._call_api("INFO", name))
+            sources = filter(None, (stream.get("mirror"), *(stream.get("sources") or ())))
+            last_sequence: int = stream["state"]["last_seq"]
+            if last_sequence >= self._copied_sequences.get(name, 0) and not any(source["lag"] for source in sources):
+                return last_sequence
+            time.sleep(0.01)
+        raise BrokerBusy(f"{name} is still copying earlier messages, so it isn't known whether it has room.")
+
+    def _require_room_in(self, limits: Limits, subject: str, size: int) -> None:
         consumers = None
         for message in self._iter_displaced(limits, subject, size):
             consumers = consumers or self._list_consumers(limits.name)
             if reader := limits.name_waiting_consumer(consumers, _get_subject(message), int(message.position)):
-                raise BrokerBusy(f"{limits.name} is full, and would drop a message that {reader} still waits for.")
+                raise DestinationFull(f"{limits.name} is full, and would drop a message that {reader} still waits for.")
 
     def _iter_displaced(self, limits: Limits, subject: str, size: int) -> Iterator[BrokerMessage]:
         if limits.assess_removal().answer is Answer.NO:
             return
-        subjects = {"subjects_filter": subject} if limits.per_subject else {}
+        subjects: dict[str, Any] = {"subjects_filter": subject} if limits.per_subject else {}
         state = self._wait(self._call_api("INFO", limits.name, **subjects))["state"]
         if limits.per_subject and state.get("subjects", {}).get(subject, 0) >= limits.per_subject:
             yield from filter(None, [self._wait(self._fetch_message(limits.name, 1, next_by_subj=subject))])
@@ -228,10 +340,12 @@ class JetStream(LogBroker, Broker):
             excess_count -= 1
             excess_size -= _measure(oldest.headers, oldest.body)
 
-    def _list_consumers(self, stream: str) -> list[Any]:
+    def _list_consumers(self, stream: str, timeout_s: int = 0) -> list[Any]:
         consumers: list[Any] = []
         while True:
-            reply = self._wait(self._call_api("LIST", stream, of="CONSUMER", offset=len(consumers)))
+            reply = self._wait(
+                self._call_api("LIST", stream, of="CONSUMER", timeout_s=timeout_s, offset=len(consumers))
+            )
             consumers += reply["consumers"] or ()
             if not reply["consumers"] or len(consumers) >= reply["total"]:
                 return consumers
@@ -291,9 +405,9 @@ class JetStream(LogBroker, Broker):
         if {"*", ">"} & set(subject.split(".")):
             return SendOutcome(SendStatus.UNSENDABLE, f"Its subject is unknown, and {subject} has wildcards.")
         try:
-            run = self._name_run(self._destination)
             # A new ID may make the headers longer.
-            self._require_room(subject, _measure(_replace_id(headers, message), message.body))
+            next_sequences = self._require_room(subject, _measure(_replace_id(headers, message), message.body))
+            run = self._record_run(subject)
         except NoSuchQueue as error:
             return SendOutcome(SendStatus.REFUSED, str(error))
         try:
@@ -310,6 +424,7 @@ class JetStream(LogBroker, Broker):
             return SendOutcome(SendStatus.REFUSED, str(error))
         if not position:
             return SendOutcome(SendStatus.REFUSED, DUPLICATE_REASON)
+        self._copied_sequences |= next_sequences
         return SendOutcome(SendStatus.CONFIRMED, note, position, run)
 
     def _publish(self, subject: str, headers: Headers, body: bytes) -> str:
@@ -351,7 +466,7 @@ class JetStream(LogBroker, Broker):
         except APIError as api_error:
             error_class = ERROR_CLASSES.get(api_error.err_code or 0, BrokerError)
             if api_error.err_code in FULL_CODES and "exceeded" in (api_error.description or ""):
-                raise BrokerBusy(f"{self.name} is full: {api_error.description}.") from None
+                raise DestinationFull(f"{self.name} is full: {api_error.description}.") from None
             raise error_class(f"NATS, {self.name}: {api_error.description or api_error}") from None
         except (Error, OSError, TimeoutError) as error:
             future.cancel()
@@ -363,14 +478,14 @@ class JetStream(LogBroker, Broker):
                 raise LoginRefused(f"NATS refuses the login: {reason}") from None
             raise Unreachable(f"NATS is not responding: {reason or type(error).__name__}") from None
 
-    async def _call_api(self, what: str, stream: str, *, of: str = "STREAM", **words: Any) -> Any:
+    async def _call_api(self, what: str, stream: str, *, of: str = "STREAM", timeout_s: int = 0, **words: Any) -> Any:
         """Call the JetStream API directly.
 
         The client's own methods omit the age of the first message, and parse headers like those of an e-mail.
         """
         request_body = json.dumps(words).encode() if words else b""
         subject = f"{self.api}.{of}.{what}.{stream}".removesuffix(".")
-        response = await self.client.request(subject, request_body, timeout=TIMEOUT_S)
+        response = await self.client.request(subject, request_body, timeout=timeout_s or TIMEOUT_S)
         reply = json.loads(response.data)
         if error := reply.get("error"):
             APIError.from_error(error)
@@ -457,6 +572,16 @@ def _measure(headers: Headers, body: bytes) -> int:
 
 def _get_subject(message: BrokerMessage) -> str:
     return get_header(message.headers, f"{REGISTRY_HEADER_PREFIX}subject")
+
+
+def _began_before(consumer: Consumer, stored: BrokerMessage) -> bool:
+    config = consumer["config"]
+    if config["deliver_policy"] == "all":
+        return True
+    if config["deliver_policy"] == "by_start_sequence":
+        return bool(config["opt_start_seq"] <= int(stored.position))
+    began_at = datetime.fromisoformat(config.get("opt_start_time") or consumer["created"])
+    return stored.placed_at is not None and began_at <= stored.placed_at
 
 
 def _replace_id(headers: Headers, message: OutgoingMessage) -> Headers:

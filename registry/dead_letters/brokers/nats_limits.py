@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .hazards import NO_HAZARD, Answer, Hazard
+from .nats_subjects import reads
 
 MAX_OVERHEAD = 64
 """A stream counts at most so many bytes for a message, beside its subject, headers and body."""
@@ -46,7 +47,7 @@ class Limits:
 
     def name_waiting_consumer(self, consumers: Sequence[Mapping[str, Any]], subject: str, sequence: int) -> str:
         """Return who still waits for this stored message, or "" if nobody does."""
-        readers = [consumer for consumer in consumers if _reads(consumer["config"], subject)]
+        readers = [consumer for consumer in consumers if reads(consumer["config"], subject)]
         if self.is_work_queue and not readers:
             return "its next consumer"
         for reader in readers:
@@ -57,15 +58,3 @@ class Limits:
             if is_waiting:
                 return str(reader["name"])
         return ""
-
-
-def _reads(config: Mapping[str, Any], subject: str) -> bool:
-    patterns = config.get("filter_subjects") or [config.get("filter_subject") or ">"]
-    return any(_is_match(pattern, subject) for pattern in patterns)
-
-
-def _is_match(pattern: str, subject: str) -> bool:
-    parts, words = pattern.split("."), subject.split(".")
-    if parts[-1] == ">" and len(words) >= len(parts):
-        parts[-1:] = ["*"] * (len(words) - len(parts) + 1)
-    return len(parts) == len(words) and all(part in ("*", word) for part, word in zip(parts, words, strict=True))

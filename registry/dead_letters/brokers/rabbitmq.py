@@ -38,6 +38,7 @@ from .base import (
     BrokerError,
     BrokerMessage,
     Depth,
+    DestinationFull,
     Headers,
     LoginRefused,
     MessageBatch,
@@ -427,7 +428,7 @@ class RabbitMQ(Broker):
         with suppress(BrokerError), self._open_channel() as channel:
             ready_count = channel.queue_declare(queue, passive=True).message_count
         if not rabbitmq_limits.has_room(settings, ready_count, size):
-            raise BrokerBusy(f"{queue} is full, and would drop or refuse a message.")
+            raise DestinationFull(f"{queue} is full, and would drop or refuse a message.")
 
     def check_accepting(self) -> None:
         """RabbitMQ only tells of an alarm once a connection has published."""

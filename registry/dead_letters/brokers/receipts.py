@@ -1,10 +1,11 @@
 """What a broker knows about a message that is sent: where it goes, and whether a consumer has taken it."""
 
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum, auto
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 
 class Evidence(Enum):
@@ -41,6 +42,16 @@ class SentMessage(NamedTuple):
     """Its header ATTEMPT. A log that has lost its latest writes gives their positions to other messages."""
     broker_run: str = ""
     """See `SendOutcome.broker_run`."""
+
+
+def write_run(run: str, counts: Mapping[str, Any]) -> str:
+    """Join a broker's run with what it has counted so far, for `SendOutcome.broker_run`."""
+    return f"{run}\n{json.dumps(counts, separators=(',', ':'))}"
+
+
+def parse_run(broker_run: str) -> tuple[str, dict[str, Any]]:
+    run, _, counts = broker_run.partition("\n")
+    return run, json.loads(counts or "{}")
 
 
 TAKEN = Receipt(Evidence.TAKEN)

@@ -48,6 +48,7 @@ from .base import (
 from .hazards import NO_HAZARD, Answer, Hazard
 from .receipts import TAKEN, Receipt, SentMessage
 from .redis_entries import Fields, encode, read_members, write_members
+from .redis_groups import GroupState, count_moves
 from .redis_streams_description import ALL_FIELDS, BODY
 
 RAW_NAME = "redis:name:"
@@ -111,10 +112,9 @@ class RedisStreams(LogBroker, Broker):
 
     def list_unread(self, group: str, positions: Set[str]) -> Set[str] | None:
         last_id = to_text(self._fetch_info()["last-generated-id"])
-        groups = {to_text(info["name"]): info for info in self._call(self.redis.xinfo_groups, self.name)}
-        if group not in groups:
+        delivered_id = self._fetch_delivered_ids().get(group)
+        if delivered_id is None:
             return None
-        delivered_id = _parse_position(groups[group]["last-delivered-id"])
         entries = self._call(self.redis.xpending_range, self.name, group, "-", "+", MAX_PENDING)
         pending_ids = {to_text(entry["message_id"]) for entry in entries}
         if len(entries) == MAX_PENDING:
@@ -126,15 +126,44 @@ class RedisStreams(LogBroker, Broker):
         }
         return unread | (positions & (pending_ids | {""}) if pending_ids else set())
 
-    def confirm_passed(self, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
-        """An ID has the time of its entry, so no other entry gets it."""
-        for message in messages:
-            if self._call(self.redis.xrange, self.name, min=message.position, max=message.position):
-                yield message, TAKEN
-            else:
-                yield message, self._judge_missing(message)
+    def fetch_receipts(self, group: str, messages: Sequence[SentMessage]) -> list[Receipt]:
+        lost_positions = self._list_lost(group, {message.position for message in messages} - {""})
+        receipts = super().fetch_receipts(group, messages)
+        return [
+            self.describe_loss() if message.position in lost_positions else receipt
+            for message, receipt in zip(messages, receipts, strict=True)
+        ]
 
-    def _judge_missing(self, message: SentMessage) -> Receipt:
+    def _list_lost(self, group: str, positions: Set[str]) -> set[str]:
+        """List entries that are gone before the group has reached them. Afterwards, nothing would show that."""
+        info = self._fetch_info()
+        first_id = _parse_position(info["first-entry"][0]) if info["first-entry"] else None
+        last_deleted_id = _parse_position(info.get("max-deleted-entry-id", "0-0"))
+        missing_positions, suspect_positions = set(), []
+        for position in positions:
+            if first_id is None or _parse_position(position) < first_id:
+                missing_positions.add(position)
+            elif _parse_position(position) <= last_deleted_id:
+                suspect_positions.append(position)
+        suspect_positions.sort(key=_parse_position)
+        missing_positions.update(position for position in suspect_positions[-MAX_BATCH:] if not self._has(position))
+        # Asked last, because the group may have read and deleted an entry meanwhile.
+        delivered_id = self._fetch_delivered_ids().get(group) if missing_positions else None
+        return {position for position in missing_positions if delivered_id and delivered_id < _parse_position(position)}
+
+    def confirm_passed(self, group: str, messages: Sequence[SentMessage]) -> Iterator[tuple[SentMessage, Receipt]]:
+        state = self._fetch_state()
+        for message in messages:
+            receipt = TAKEN if self._has(message.position) else self._judge_missing(group, message, state)
+            if receipt == TAKEN and (doubt := state.find_skip(group, message)):
+                receipt = self.describe_skip(group, doubt)
+            yield message, receipt
+
+    def _has(self, position: str) -> bool:
+        """An ID has the time of its entry, so no other entry gets it."""
+        return bool(self._call(self.redis.xrange, self.name, min=position, max=position))
+
+    def _judge_missing(self, group: str, message: SentMessage, state: GroupState) -> Receipt:
         """Many consumers delete an entry with XDEL when they acknowledge it. Trimming doesn't count as a deletion."""
         position = _parse_position(message.position)
         if position > self._last_deleted_id:
@@ -142,37 +171,60 @@ class RedisStreams(LogBroker, Broker):
             self._last_deleted_id = _parse_position(self._fetch_info().get("max-deleted-entry-id", "0-0"))
         if position > self._last_deleted_id:
             return self.describe_loss()
-        if not self._run:
+        if not state.run:
             return self.describe_loss(f"{NO_INFO} So it can't tell a deletion from a loss in a restart.")
-        return TAKEN if message.broker_run == self._run else self.describe_loss(RESTARTED)
+        if not state.is_same_run(message):
+            return self.describe_loss(RESTARTED)
+        for other_group, delivered_id in state.delivered_ids.items():
+            if other_group != group and delivered_id >= position:
+                return self.describe_loss(f"The group {other_group} may have deleted it.")
+        return TAKEN
+
+    def _fetch_delivered_ids(self) -> dict[str, tuple[int, int]]:
+        groups = self._call(self.redis.xinfo_groups, self.name)
+        return {to_text(group["name"]): _parse_position(group["last-delivered-id"]) for group in groups}
+
+    def _fetch_state(self) -> GroupState:
+        delivered_ids = self._fetch_delivered_ids()
+        run = str(self._fetch_server_info("replication").get("master_replid", ""))
+        return GroupState(run, count_moves(self._fetch_server_info("commandstats")), delivered_ids)
 
     @cached_property
-    def _server_info(self) -> dict[str, Any]:
+    def _run(self) -> str:
+        """As it was before the first entry was sent."""
+        try:
+            return self._fetch_state().record()
+        except Unreachable:
+            raise
+        except BrokerError:
+            # The stream doesn't exist, or the user may not ask for its groups.
+            return ""
+
+    @cached_property
+    def _memory_info(self) -> dict[str, Any]:
+        return self._fetch_server_info("memory")
+
+    def _fetch_server_info(self, section: str) -> dict[str, Any]:
         """Empty if the user may not ask."""
         try:
-            server_info: dict[str, Any] = self._call(self.redis.info)
+            server_info: dict[str, Any] = self._call(self.redis.info, section)
         except Unreachable:
             raise
         except BrokerError:
             return {}
         return server_info
 
-    @property
-    def _run(self) -> str:
-        """A restart or a failover begins a new history of replication, also on a server without replicas."""
-        return str(self._server_info.get("master_replid", ""))
-
     def assess_removal(self, message: OutgoingMessage) -> Hazard:
         """A stream has no limit of its own, and the registry doesn't trim it."""
         try:
-            policy = self._server_info.get("maxmemory_policy")
+            policy = self._memory_info.get("maxmemory_policy")
         except BrokerError as error:
             return Hazard(Answer.UNKNOWN, str(error))
         if policy is None:
             return Hazard(Answer.UNKNOWN, f"{NO_INFO} So it can't see whether Redis evicts keys.")
-        if policy.startswith("allkeys") and self._server_info.get("maxmemory"):
+        if policy.startswith("allkeys") and self._memory_info.get("maxmemory"):
             return Hazard(Answer.UNKNOWN, f"With the policy {policy}, Redis may evict any stream when it is full.")
-        return NO_HAZARD
+        return Hazard(Answer.NO, "Redis doesn't show whether producers trim the stream with MAXLEN.")
 
     def assess_replacement(self) -> Hazard:
         return NO_HAZARD

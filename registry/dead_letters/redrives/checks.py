@@ -193,8 +193,8 @@ def _check_stuck_consumers(route: Route) -> Iterator[Check]:
 
 def _check_other_messages(trip: RoundTrip) -> Iterator[Check]:
     match trip.removal:
-        case Hazard(Answer.NO):
-            yield Check("removes_waiting", "met", "No waiting message is pushed out")
+        case Hazard(Answer.NO, reason):
+            yield Check("removes_waiting", "met", "The broker's settings push out no waiting message", reason)
         case Hazard(Answer.YES, reason):
             yield Check("removes_waiting", "met", "The redrive waits while the destination is full", reason)
         case Hazard(Answer.UNKNOWN, reason):

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 
-from django.db.models import BigIntegerField, OuterRef, Q, QuerySet, Subquery, Value
+from django.db.models import BigIntegerField, OuterRef, Q, QuerySet, Subquery, TextField, Value
 from django.db.models.functions import Coalesce
 from django.utils import timezone
 
@@ -40,7 +40,7 @@ def record_reading(job: RedriveJob) -> datetime | None:
     stored_at = Coalesce(Subquery(first_attempt.values("position")), Value(""))
     sent_to = Coalesce(Subquery(first_attempt.values("destination")), Value(job.topic))
     number = Subquery(first_attempt.values(sent_number=Coalesce("sent_with", "pk", output_field=BigIntegerField())))
-    run = Coalesce(Subquery(first_attempt.values("broker_run")), Value(""))
+    run = Coalesce(Subquery(first_attempt.values("broker_run")), Value(""), output_field=TextField())
     columns = ("pk", stored_at, "settled_at", number, run, sent_to, "letter__consumer", "letter__origin")
     rows = unread_items.order_by("is_read_assumed", "position").values_list(*columns)[:MAX_CHECKED]
     sent_by_topic: dict[str, dict[tuple[str, str], dict[int, SentMessage]]] = {}

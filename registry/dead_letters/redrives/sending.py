@@ -16,6 +16,7 @@ from django.utils import timezone
 
 from registry.dead_letters import guarantees, restore_detection
 from registry.dead_letters.brokers import Broker, BrokerBusy, BrokerError, SendingForbidden, SendStatus
+from registry.dead_letters.brokers.base import DestinationFull
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content.payloads import PlainPayload, find_decryption_problem
 from registry.dead_letters.content.source_schemas import bind_mask
@@ -52,6 +53,7 @@ MAX_RUN_S = 60
 SLICE_S = 4.0
 """How many seconds a worker processes one redrive before it turns to the others."""
 WAITING_FOR_BROKER = "Waiting for the broker."
+WAITING_FOR_ROOM = "Waiting for room."
 MAX_REASON_LENGTH = 400
 MAX_UNREAD = timedelta(minutes=5)
 """How long a redrive continues while its dead letter queue can't be read and new failures would go unnoticed."""
@@ -143,6 +145,8 @@ def _send_waves(lease: Lease, until: float) -> int:
     lease.share = min(shares, key=lambda share: share.per_minute, default=None)
     try:
         sent_count = _send_batches(lease, routes, until, resends=resends)
+    except DestinationFull as error:
+        return postpone(lease, f"{WAITING_FOR_ROOM} {error}", RedriveJob.Question.FULL)
     except BrokerBusy as error:
         return postpone(lease, f"{WAITING_FOR_BROKER} {error}")
     except BrokerError as error:
@@ -176,7 +180,7 @@ def _send_batches(lease: Lease, routes: Sequence[Route], until: float, *, resend
             if lease.job.setbacks and (is_confirmed or not unsent):
                 RedriveJob.objects.filter(pk=job.pk).update(setbacks=0)
             if unsent:
-                raise BrokerError(unsent[0].reason)
+                raise (DestinationFull if unsent[0].is_full else BrokerError)(unsent[0].reason)
             sent_count += len(results)
     return sent_count
 
@@ -243,6 +247,9 @@ def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lea
             stop_reason = results[-1].reason if outcome.sent == SendStatus.UNKNOWN else ""
         except SendingForbidden as error:
             results.append(SendResult(current_claim, AttemptOutcome.REFUSED, str(error)))
+        except DestinationFull as error:
+            stop_reason = truncate(str(error), MAX_REASON_LENGTH)
+            results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason, is_full=True))
         except BrokerBusy as error:
             stop_reason = truncate(f"{WAITING_FOR_BROKER} {error}", MAX_REASON_LENGTH)
             results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))

@@ -43,6 +43,8 @@ class SendResult:
     reason: str = ""
     position: str = ""
     broker_run: str = ""
+    is_full: bool = False
+    """Whether it wasn't sent because its destination had no room."""
 
 
 def settle_with_retries(results: Sequence[SendResult]) -> None:

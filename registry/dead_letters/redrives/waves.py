@@ -259,9 +259,9 @@ def keep_waiting(lease: Lease, wait: Wait) -> int:
 
 
 @transaction.atomic
-def postpone(lease: Lease, problem: str) -> int:
-    """Retry later because the broker isn't available, with a growing delay."""
-    _back_off(renew(lease, JobState.CANARY, JobState.RUNNING), problem)
+def postpone(lease: Lease, problem: str, question: str = Question.BLOCKED) -> int:
+    """Retry later because the broker takes no messages, with a growing delay."""
+    _back_off(renew(lease, JobState.CANARY, JobState.RUNNING), problem, question)
     return 0
 
 
@@ -269,14 +269,14 @@ def postpone(lease: Lease, problem: str) -> int:
 def postpone_without_lease(job_pk: int, problem: str) -> None:
     """Postpone a redrive that no worker holds any more."""
     for job in RedriveJob.objects.needing_worker().filter(pk=job_pk).select_for_update(no_key=True):
-        _back_off(job, problem)
+        _back_off(job, problem, Question.BLOCKED)
 
 
-def _back_off(job: RedriveJob, problem: str) -> None:
+def _back_off(job: RedriveJob, problem: str, question: str) -> None:
     job.setbacks = min(job.setbacks + 1, 1_000)
     job.next_send_at = timezone.now() + min(MAX_BACKOFF, timedelta(seconds=2 ** min(job.setbacks, 10)))
     job.save(update_fields=("setbacks", "next_send_at"))
     wait = Wait(truncate(problem, 500))
     if job.setbacks >= MAX_SILENT_SETBACKS:
-        wait = wait._replace(question=Question.BLOCKED)
+        wait = wait._replace(question=question)
     _set_wait(job, wait)

@@ -82,6 +82,7 @@ class RedriveJob(models.Model):
         NOT_KNOWN = "not_known", "The broker can't tell what became of the messages. Did the consumer process them?"
         UNCERTAIN = "uncertain", "Some deliveries are uncertain. Did these messages arrive?"
         BLOCKED = "blocked", "The registry can't send or collect messages. Is the broker working?"
+        FULL = "full", "The destination is full. Are its consumers running?"
 
     source = models.ForeignKey(DeadLetterSource, on_delete=models.PROTECT, related_name="redrives")
     destination = models.CharField(max_length=300, blank=True, db_default="")
@@ -309,7 +310,7 @@ class RedriveAttempt(models.Model):
     why = models.CharField(max_length=500, blank=True)
     position = models.CharField(max_length=200, blank=True, db_default="")
     """See `brokers.SendOutcome.position`."""
-    broker_run = models.CharField(max_length=200, blank=True, db_default="")
+    broker_run = models.TextField(blank=True, db_default="")
     """See `brokers.SendOutcome.broker_run`."""
     body_hash = models.CharField(max_length=32, blank=True, db_default="")
     """Recognizes the message if it fails again without its headers: see `messages.hash_body`."""

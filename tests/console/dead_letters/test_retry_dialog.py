@@ -30,7 +30,8 @@ pytestmark = pytest.mark.quick
 
 @pytest.mark.long("dead_letters")
 def test_the_retry_topic_of_the_consumer_that_failed_is_proposed(source, valkey, lead):
-    valkey.xgroup_destroy(RETRY, "audit")
+    valkey.delete(RETRY)
+    valkey.xgroup_create(RETRY, "billing", mkstream=True)
     dialog = open_dialog(lead, source)
     assert "Only billing reads it" in text(dialog)
     assert f"{source.place} → 2 to {RETRY}, 1 to {TOPIC}" in text(dialog)

@@ -22,7 +22,7 @@ import pika
 import redis
 from integration_registry import Message, Subscription
 from nats.errors import TimeoutError as NoMessage
-from nats.js.api import ConsumerConfig, StreamConfig
+from nats.js.api import ConsumerConfig, StreamConfig, StreamSource
 
 from server.launching.ports import find_free_port
 from tests.registry.dead_letters.brokers import servers, worlds
@@ -214,6 +214,17 @@ class RedisStream(Destination):
     def make_room(self):
         self.client.config_set("maxmemory", 0)
 
+    def skip(self):
+        self.client.xgroup_setid(self.topic, GROUPS[0], "$")
+
+    def recreate_consumer(self):
+        self.client.xgroup_destroy(self.topic, GROUPS[0])
+        self.client.xgroup_create(self.topic, GROUPS[0], "$")
+
+    def delete_in_other_group(self):
+        self.client.xgroup_create(self.topic, GROUPS[1], "0")
+        self.receive(GROUPS[1])
+
     def close(self):
         self.make_room()
         self.client.close()
@@ -232,6 +243,11 @@ class NatsStream(Destination):
     retention = "limits"
     limits: dict[str, Any] = {"max_msgs": LIMIT}
 
+    @property
+    def stream(self):
+        """The one that the consumers read."""
+        return self.topic
+
     def create(self, groups=GROUPS[:1], *, is_limited=False, keeps_latest=False):
         self.query = worlds.NatsWorld(self.server.url).query
         settings: dict[str, Any] = {"retention": self.retention, **(self.limits if is_limited else {})}
@@ -239,19 +255,47 @@ class NatsStream(Destination):
             settings["max_msgs_per_subject"] = 1
 
         async def add(js):
-            await js.add_stream(StreamConfig(name=self.topic, subjects=[self.topic], **settings))
+            for config in self.list_streams(settings):
+                await js.add_stream(config)
             await js.add_stream(StreamConfig(name=self.dead, subjects=[self.dead]))
             for group in groups:
-                await js.add_consumer(self.topic, ConsumerConfig(durable_name=group))
+                await js.add_consumer(self.stream, self.configure_consumer(group))
 
         self.query(add)
+
+    def list_streams(self, settings):
+        return [StreamConfig(name=self.topic, subjects=[self.topic], **settings)]
+
+    def configure_consumer(self, group, **settings):
+        return ConsumerConfig(durable_name=group, **settings)
+
+    def recreate_consumer(self):
+        policy = "new" if self.retention == "limits" else "all"
+        self.query(lambda js: js.delete_consumer(self.stream, GROUPS[0]))
+        self.query(lambda js: js.add_consumer(self.stream, self.configure_consumer(GROUPS[0], deliver_policy=policy)))
+
+    def purge(self):
+        self.query(lambda js: js.purge_stream(self.stream))
+
+    def overflow(self):
+        self._update(max_msgs=LIMIT)
+        self.fill([f"live-{number}" for number in range(LIMIT)])
+
+    def expire(self):
+        self._update(max_age=0.1, duplicate_window=0.1)
+        worlds.wait_until(lambda: not self.query(lambda js: js.stream_info(self.stream)).state.messages)
+        self._update(max_age=0)
+
+    def _update(self, **settings):
+        config = self.query(lambda js: js.stream_info(self.stream)).config
+        self.query(lambda js: js.update_stream(config, **settings))
 
     def put(self, place, body, headers, key=None):
         self.query(lambda js: js.publish(place, body, headers=headers))
 
     def take(self, group, handle):
         async def fetch(js):
-            subscription = await js.pull_subscribe_bind(group, self.topic)
+            subscription = await js.pull_subscribe_bind(group, self.stream)
             messages = []
             with suppress(NoMessage, TimeoutError):
                 if (await subscription.consumer_info()).num_pending:
@@ -273,6 +317,64 @@ class DeletingNatsStream(NatsStream):
 
 class RefusingNatsStream(DeletingNatsStream):
     limits = {"max_msgs": LIMIT, "discard": "new"}
+
+
+class NatsWorkQueue(NatsStream):
+    retention = "workqueue"
+
+
+class SharedNatsWorkQueue(NatsWorkQueue):
+    """Another consumer takes the messages of another subject."""
+
+    def list_streams(self, settings):
+        return [StreamConfig(name=self.topic, subjects=[self.topic, f"{self.topic}other"], **settings)]
+
+    def configure_consumer(self, group, **settings):
+        subject = self.topic if group == GROUPS[0] else f"{self.topic}other"
+        return ConsumerConfig(durable_name=group, filter_subject=subject, **settings)
+
+    def create(self, groups=GROUPS[:2], **options):
+        super().create(groups, **options)
+
+    def publish(self, name, key=None):
+        self.put(f"{self.topic}other", build_body("other"), {"message_id": "other"})
+        assert self.receive(GROUPS[1]) == ["other"]
+        super().publish(name)
+
+
+class SharedNatsInterestStream(SharedNatsWorkQueue):
+    retention = "interest"
+
+
+class SourcingNatsStream(NatsStream):
+    """The consumers read a copy of the stream that has the subject."""
+
+    @property
+    def stream(self):
+        return f"{self.topic}copy"
+
+    def list_streams(self, settings):
+        copy = StreamConfig(name=self.stream, sources=[StreamSource(self.topic)], **settings)
+        return [*super().list_streams({}), copy]
+
+    def take(self, group, handle):
+        async def is_copied(js):
+            origin, copy = await js.stream_info(self.topic), await js.stream_info(self.stream)
+            return origin.state.last_seq == copy.state.last_seq
+
+        worlds.wait_until(lambda: self.query(is_copied))
+        super().take(group, handle)
+
+
+class MirroringNatsStream(SourcingNatsStream):
+    def list_streams(self, settings):
+        origin = StreamConfig(name=self.topic, subjects=[self.topic])
+        between = StreamConfig(name=f"{self.topic}between", sources=[StreamSource(self.topic)])
+        return [
+            origin,
+            between,
+            StreamConfig(name=self.stream, mirror=StreamSource(f"{self.topic}between"), **settings),
+        ]
 
 
 class KafkaTopic(Destination):
@@ -481,3 +583,15 @@ DESTINATIONS = {
     "rabbitmq-stream": RabbitStream,
     "sqs": SqsQueue,
 }
+NATS_COPIES = (SourcingNatsStream, MirroringNatsStream)
+_MISHAPS_BY_CLASS = {
+    RedisStream: ("skip", "recreate_consumer"),
+    DeletingRedisStream: ("skip", "delete_in_other_group"),
+    NatsStream: ("recreate_consumer",),
+    DeletingNatsStream: ("recreate_consumer", "purge"),
+    NatsWorkQueue: ("overflow", "expire", "purge"),
+    SharedNatsWorkQueue: ("purge",),
+}
+MISHAPS = [(kind, mishap) for kind, mishaps in _MISHAPS_BY_CLASS.items() for mishap in ("", *mishaps)]
+"""The methods that make a stopped consumer miss the messages that wait for it, and "" for none."""
+MISHAPS.append((SharedNatsInterestStream, "purge"))

@@ -117,7 +117,7 @@ def test_a_user_who_may_only_write_is_told_nothing_reassuring(itself: tuple[str,
     sent = SentMessage(broker.send(message).position, datetime.now(UTC), "7")
     assert (broker.assess_removal(message).answer, broker.assess_replacement().answer) == ("unknown", "unknown")
     assert "may not read written" in broker.explain_missing_receipts()
-    assert [receipt.evidence for _, receipt in broker.confirm_passed([sent])] == [Evidence.UNTRACEABLE]
+    assert [receipt.evidence for _, receipt in broker.confirm_passed("billing", [sent])] == [Evidence.UNTRACEABLE]
     broker.close()
 
 

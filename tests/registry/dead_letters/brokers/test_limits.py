@@ -1,5 +1,6 @@
 """What the settings and rights that only one broker has mean for a redrive."""
 
+import asyncio
 from contextlib import closing
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -7,7 +8,7 @@ from typing import Any
 
 import pytest
 import redis
-from nats.js.api import ConsumerConfig, StreamConfig
+from nats.js.api import ConsumerConfig, RePublish, StreamConfig, StreamSource
 
 from registry.dead_letters.brokers import BrokerBusy, OutgoingMessage, QueueAddress, connect, rabbitmq_limits
 from registry.dead_letters.brokers.rabbitmq_management import Management
@@ -70,7 +71,70 @@ def test_nats_says_whether_subjects_have_values(create_stream, count, answer):
     with create_stream({}, max_msgs_per_subject=count) as client:
         assert client.assess_replacement().answer == answer
         assert not client.has_newer_value(MESSAGE)
-        assert client.has_newer_value(OutgoingMessage(b"older"))
+        assert client.has_newer_value(OutgoingMessage(b"older")) == (answer == "yes")
+
+
+@pytest.mark.parametrize(("way", "answer"), [("source", "yes"), ("other subject", "no"), ("republish", "unknown")])
+def test_nats_asks_the_streams_that_get_a_copy(urls, way, answer):
+    world, name = worlds.NatsWorld(urls[servers.run_nats]), worlds.generate_name().replace(".", "-")
+    origin = StreamConfig(name=name, subjects=[f"{name}.*"])
+    copy = StreamConfig(name=f"{name}-copy", max_msgs_per_subject=1)
+    if way == "republish":
+        origin.republish = RePublish(src=f"{name}.*", dest=f"{name}-copy.{{{{wildcard(1)}}}}")
+        copy.subjects = [f"{name}-copy.*"]
+    else:
+        copy.sources = [StreamSource(name, filter_subject=f"{name}.a" if way == "source" else f"{name}.b")]
+    world.query(lambda js: js.add_stream(origin))
+    world.query(lambda js: js.add_stream(copy))
+    with closing(connect("nats", QueueAddress(world.url, f"{name}.a"))) as client:
+        assert (client.assess_removal(MESSAGE).answer, client.assess_replacement().answer) == (answer, answer)
+
+
+@pytest.mark.long("brokers")
+def test_nats_sends_without_the_right_to_see_other_streams_and_consumers(tmp_path):
+    denied = '["$JS.API.STREAM.INFO.secret", "$JS.API.CONSUMER.>"]'
+    users = (
+        f"{{user: admin, password: p}}, {{user: limited, password: p, permissions: {{publish: {{deny: {denied}}}}}}}"
+    )
+    (tmp_path / "nats.conf").write_text(f"authorization {{ users: [{users}] }}")
+    with servers.run_nats(tmp_path, "-c", str(tmp_path / "nats.conf")) as url:
+        world = worlds.NatsWorld(url.replace("//", "//admin:p@"))
+        world.query(lambda js: js.add_stream(name="orders", retention="workqueue"))
+        world.query(lambda js: js.add_stream(name="secret"))
+        with closing(connect("nats", QueueAddress(url.replace("//", "//limited:p@"), "orders"))) as client:
+            assert (client.assess_removal(MESSAGE).answer, client.assess_replacement().answer) == ("unknown", "unknown")
+            assert client.send(MESSAGE).sent == "confirmed"
+
+
+@pytest.mark.parametrize(("settings", "evidence"), [({}, Evidence.TAKEN), ({"max_msgs": 1}, Evidence.GONE)])
+def test_nats_trusts_a_connected_consumer_among_other_subjects(urls, create_stream, settings, evidence):
+    async def consume(js):
+        stream = client.name.removesuffix(".a")
+        subscription = await js.pull_subscribe_bind("billing", stream)
+        fetching = asyncio.create_task(subscription.fetch(1))
+        while not (await subscription.consumer_info()).num_waiting:
+            await asyncio.sleep(0.01)
+        outcome = await asyncio.to_thread(client.send, MESSAGE)
+        await (await fetching)[0].ack_sync()
+        await js.publish(f"{stream}.b", b"{}")
+        return SentMessage(outcome.position, datetime.now(UTC), "", outcome.broker_run)
+
+    with create_stream({"billing": ("a", 0)}, retention="interest", **settings) as client:
+        sent = worlds.NatsWorld(urls[servers.run_nats]).query(consume)
+        assert client.fetch_receipts("billing", [sent])[0].evidence is evidence
+
+
+@pytest.mark.parametrize("position", [0, 1])
+def test_redis_entry_that_is_deleted_before_its_group_reads_it_is_gone(urls, position):
+    with closing(worlds.RedisStreamsWorld(urls[None])) as world:
+        place = world.place()
+        world.client.xgroup_create(place.name, "billing", id="$")
+        with closing(connect("redis-streams", place)) as client:
+            sent = [SentMessage(client.send(MESSAGE).position, datetime.now(UTC)) for _ in range(3)]
+            world.client.xdel(place.name, sent[position].position)
+            evidences = [receipt.evidence for receipt in client.fetch_receipts("billing", sent)]
+    assert evidences.pop(position) is Evidence.GONE
+    assert evidences == [Evidence.WAITING] * 2
 
 
 @pytest.mark.parametrize(

@@ -23,7 +23,7 @@ from registry.models import DeadLetter, Environment, RedriveItem, RedriveJob
 from tests import background, letters
 from tests.console.browsing import sign_in, text
 from tests.registry.dead_letters.brokers import on_call
-from tests.registry.dead_letters.brokers.destinations import DESTINATIONS, LIMIT, read_name
+from tests.registry.dead_letters.brokers.destinations import DESTINATIONS, LIMIT, MISHAPS, NATS_COPIES, read_name
 from tests.registry.dead_letters.redrives import redriving
 
 pytestmark = [pytest.mark.brokers, pytest.mark.long("brokers")]
@@ -44,9 +44,13 @@ def get_server(tmp_path_factory):
         yield get
 
 
-@pytest.fixture(params=DESTINATIONS)
+def for_destinations(*further_classes):
+    return pytest.mark.parametrize("destination", [*DESTINATIONS, *further_classes], indirect=True)
+
+
+@pytest.fixture
 def destination(request, get_server):
-    destination_class = DESTINATIONS[request.param]
+    destination_class = DESTINATIONS.get(request.param, request.param)
     with closing(destination_class(get_server(destination_class.run))) as destination:
         yield destination
 
@@ -120,6 +124,7 @@ def test_each_broker_is_asked():
     assert {destination.broker for destination in DESTINATIONS.values()} == BROKERS.keys()
 
 
+@for_destinations(*NATS_COPIES)
 def test_a_full_destination_loses_no_waiting_message(destination, source, browser):
     destination.create(is_limited=True)
     live_names, failed_names = [f"live-{number}" for number in range(LIMIT)], ["failed-0", "failed-1"]
@@ -147,6 +152,7 @@ def test_a_full_destination_loses_no_waiting_message(destination, source, browse
     assert marks.get(REMOVES) == ("unknown" if destination.when_full == "unknown" else "met")
 
 
+@for_destinations(*NATS_COPIES)
 def test_a_newer_value_stays(destination, source, browser):
     destination.create(keeps_latest=True)
     destination.publish("old", key=b"order-1")
@@ -164,6 +170,7 @@ def test_a_newer_value_stays(destination, source, browser):
         assert (destination.receive(), count_sent(job), marks.get(REPLACES)) == (["new", "old"], 1, "met")
 
 
+@for_destinations()
 def test_what_a_restart_has_lost_was_not_taken(destination, source, browser):
     """The registry only asks again when later messages have the positions of the lost ones, and all were taken."""
     destination.create()
@@ -193,6 +200,39 @@ def test_what_a_restart_has_lost_was_not_taken(destination, source, browser):
     later_result = "acknowledged" if destination.shows_what_was_taken else "result_unknown"
     assert (read_page(browser, lost_job), read_page(browser, later_job)) == ({"result_unknown": 2}, {later_result: 2})
     assert destination.receive() == []
+
+
+@pytest.mark.parametrize(("destination", "mishap"), MISHAPS, indirect=["destination"])
+def test_only_what_the_consumer_has_received_was_taken(destination, source, browser, mishap):
+    """The consumer is stopped during the redrive, and the registry only asks when it has finished a later message."""
+    destination.create()
+    destination.publish("earlier")
+    assert destination.receive() == ["earlier"]
+    destination.add_dead_letter("failed")
+    collect(source, 1)
+    job, _ = redrive(browser)
+    assert count_sent(job) == 1
+    if mishap:
+        getattr(destination, mishap)()
+    destination.publish("later")
+    received_names = destination.receive()
+    assert (received_names[-1], "failed" in received_names) == ("later", not mishap)
+
+    work_until(lambda: not RedriveItem.objects.filter(read_at=None).exists())
+    RedriveItem.objects.update(settled_at=timezone.now() - timedelta(hours=1))
+    work_until(lambda: "unacknowledged" not in read_page(browser, job))
+    assert read_page(browser, job) == {"result_unknown" if mishap else "acknowledged": 1}
+
+
+@pytest.mark.parametrize("destination", ["nats", "nats-refusing"], indirect=True)
+def test_a_full_destination_is_no_fault_of_the_broker(destination, source, browser):
+    destination.create(is_limited=True)
+    destination.add_dead_letter("failed")
+    collect(source, 1)
+    destination.fill([f"live-{number}" for number in range(LIMIT)])
+    redrive(browser)
+    work_until(lambda: RedriveJob.objects.exclude(question="").exists())
+    assert RedriveJob.objects.get().get_question_display() == "The destination is full. Are its consumers running?"
 
 
 class Service:
@@ -237,6 +277,7 @@ class Service:
 
 
 @pytest.mark.django_db(transaction=True)
+@for_destinations()
 def test_three_groups_process_each_event_once(destination, source, browser, catalog, ada, live_server, tmp_path):
     system, environment = catalog.systems["payment-service"], source.broker.environment
     _, token = tokens.issue_service(name="shop", system=system, environment=environment, by=ada)

@@ -60,6 +60,11 @@ class Stream:
     def consume(self, group: str = "payment-workers", *, count: int = 1_000) -> None:
         self.client.xreadgroup(group, "worker", {self.name: ">"}, count=count, noack=True)
 
+    def remove_groups(self) -> None:
+        """XGROUP DESTROY would put the redrives of all tests on this server in doubt."""
+        self.client.delete(self.name)
+        self.client.xadd(self.name, {"body": "{}"}, maxlen=0, approximate=False)
+
     def read_ids(self) -> list[str]:
         return [message["message-id"] for message in self.messages()]
 

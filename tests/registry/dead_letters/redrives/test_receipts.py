@@ -9,7 +9,7 @@ from tests.registry.dead_letters import stand_ins
 
 
 def test_nobody_names_a_consumer_group(source, stream, ops_on_call, paul):
-    stream.client.xgroup_destroy(stream.name, "payment-workers")
+    stream.remove_groups()
     team_source = sources.define_and_copy(Team.objects.get(slug="payments"), source.broker, place="dead", by=paul)
     destinations.add(team_source, topic=stream.name, by=paul)
     job = letters.create_redrive_attempt(letters.create_letter(team_source), by=ops_on_call).item.job

@@ -79,7 +79,7 @@ def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, strea
 
 @pytest.mark.long("dead_letters")
 def test_unknown_group_and_unreachable_broker_are_named(job: RedriveJob, stream: Stream) -> None:
-    stream.client.xgroup_destroy(stream.name, "payment-workers")
+    stream.remove_groups()
     assert read_note(job).endswith(f"The broker knows no consumer group payment-workers of {stream.name}.")
     Broker.objects.update(url="redis://127.0.0.1:1/0")
     assert "The broker doesn't say whether it was taken. Redis is not responding" in read_note(job)
@@ -113,7 +113,7 @@ class TestDesignWithoutGroups:
 
     @pytest.mark.long("dead_letters")
     def test_without_any_group_the_result_is_unknown(self, job: RedriveJob, stream: Stream) -> None:
-        stream.client.xgroup_destroy(stream.name, "payment-workers")
+        stream.remove_groups()
         let_time_pass(601)
         run_cycles(job)
         assert results.decide_results(at=get_future_time()) == 0
