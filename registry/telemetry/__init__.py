@@ -1,1 +1,1 @@
-"""Compares designs with measured traffic. Pure functions, without Django, network or clock."""
+"""Calculates with measured calls, and compares designs with them. It uses neither the database nor the network."""

@@ -15,6 +15,7 @@ from .counted_calls import CountedCalls
 from .differences import TIMEOUTS
 
 Side = tuple[Contract, Policy]
+"""A contract before or after the change, with its policy for one environment or operation."""
 _TIMEOUTS = {("timeouts", "connect_ms"): "connect", **TIMEOUTS}
 _LIMITS = {
     "requests_per_minute": "limit per minute",
@@ -61,8 +62,11 @@ class Change:
 class ShorterTimeout(Change):
     limit_ms: int
     is_whole_call: bool
+    """Whether it limits a call with all its retries, and not one attempt."""
     applies_to_all: bool
+    """Whether it is known to apply to all counted calls, and not only to some operations."""
     includes_body: bool
+    """Whether it runs until the response's body has been read."""
     is_for_connecting: bool
 
     def describe_effect(self, counted: CountedCalls) -> str:

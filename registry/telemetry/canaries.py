@@ -14,6 +14,8 @@ def find_objection(new: Reading, old: Reading, *, tolerance_percent: int, is_ove
 
     When the time is over, more failures count against it even if they may be chance. Fewer successes don't, because
     lookups miss by chance.
+
+    `is_over` says whether the rollout's time has ended.
     """
     has_more_failures = new.error_percent - old.error_percent > tolerance_percent
     if has_more_failures and (is_over or _is_beyond_chance(new.failed, new.calls, old.failed, old.calls)):

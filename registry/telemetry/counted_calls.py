@@ -42,8 +42,10 @@ class CountedCalls:
     slowest_success_ms: int = 0
     longest_open_ms: int = 0
     rescued: int = 0
+    """The calls that succeeded after a retry."""
     cancelled: int = 0
     own_timeout_ms: int | None = None
+    """The timeout in the service's own code."""
     mixed: Buckets = field(default_factory=dict)
     """The durations from telemetry and from reports without `whole_calls`, which don't tell successes from failures."""
     active_minutes: int = 1
@@ -160,6 +162,7 @@ def add_buckets(histograms: Iterable[Buckets]) -> Buckets:
 
 
 def _count_slower(buckets: Buckets, limit_ms: int) -> tuple[int, int]:
+    """Return how many calls took longer than the limit, at least and at most."""
     certain = sum(calls for (low, _), calls in buckets.items() if low >= limit_ms)
     possible = sum(calls for (_, high), calls in buckets.items() if high > limit_ms)
     return math.floor(certain), math.ceil(possible)

@@ -23,6 +23,7 @@ def build_growth(counter: str, siblings: str, seconds: float) -> str:
     window = format_window(seconds)
     samples = f"{counter}[{window}]"
     last = f"last_over_time({samples})"
+    # A series starts from its value before the window, or else from an old total, or else from zero.
     before = f"last_over_time({counter}[{LOOK_BACK}] offset {window})"
     watched = f"({siblings} and {siblings} offset {window})"
     old_total = f"(min_over_time({samples}) > {MAX_FIRST_CALLS} unless on (job, instance) {watched})"

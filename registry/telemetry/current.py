@@ -14,7 +14,9 @@ from .wording import format_rough, format_rough_ms
 
 WINDOW_S = 300
 FAILING_SHARE = 0.05
+"""From this share of failed calls, a contract has more failures than usual."""
 BROKEN_SHARE = 0.1
+"""From this share of failed calls, a contract is broken, unless it has recovered since."""
 REFUSED_SHARE = 0.9
 MIN_FAILURES = 5
 MIN_EVIDENCE = 3
@@ -83,10 +85,16 @@ class Reading:
     """The calls since the last minute with many failures."""
     failing_since_s: float = 0
     cause: str = ""
-    """How most of the latest failures came about: error, cut_off, unanswered, rejected or credentials."""
+    """How most of the latest failures came about: error, cut_off, unanswered, rejected or credentials.
+
+    `cut_off` means that the caller's timeout ended them.
+    """
     status: str = ""
+    """The status of most failures, if telemetry names one."""
     wait_ms: float = 0
+    """How long the calls without an answer took on average, or 0."""
     doubt: str = ""
+    """A `Doubt`, or ""."""
     source: str = ""
     pair: str = ""
     """A key that is equal for contracts whose calls can't be told apart."""
@@ -96,6 +104,7 @@ class Reading:
     idle_breakers: int = 0
     """Those that are half open while no call fails, so that they only wait for the next call."""
     breakers: int = 0
+    """How many circuit breakers are reported, in any state."""
     rejected: int = 0
     """The failed calls that the caller's own breaker or limits didn't send."""
     is_partial: bool = False
@@ -161,6 +170,7 @@ class Reading:
 
     @property
     def has_enough_failures(self) -> bool:
+        """Whether too many calls failed to put it down to chance."""
         return self.failed >= MIN_FAILURES or (self.failed >= MIN_EVIDENCE and self.failed == self.calls)
 
     @property
@@ -207,7 +217,10 @@ class Reading:
 
     @property
     def works(self) -> bool:
-        """For pages. If only failures are counted, a provider that has lost its route looks like one that works."""
+        """Whether pages may say that the calls work, which also needs counts of their statuses.
+
+        If only failures are counted, a provider that has lost its route looks like one that works.
+        """
         has_statuses = self.declined is not None or (self.refused is not None and self.not_found is not None)
         return self.proof == Proof.WORKS and has_statuses
 
@@ -227,6 +240,7 @@ class Reading:
 
     @property
     def rank(self) -> tuple[bool, bool, bool, bool, int]:
+        """A sort key that is higher for a worse reading."""
         return self.is_broken, self.is_failing, self.lacks_successes, not self.is_known, self.failed
 
     @property
@@ -308,7 +322,10 @@ class Reading:
         return f"{text} {self.reason}".strip()
 
     def may_hide_outage(self, now_s: float) -> bool:
-        """A job's metrics vanish whenever it ends, so that is only suspicious for a while."""
+        """Whether the doubt is of a kind that an outage could cause or hide.
+
+        A job's metrics vanish whenever it ends, so that is only suspicious for a while.
+        """
         if self.doubt == Doubt.VANISHED:
             return self.ends_s > now_s - JUST_VANISHED_S
         return self.doubt not in ("", Doubt.SAMPLED)
@@ -349,14 +366,19 @@ _DEFAULTS = {field.name: field.default for field in fields(Reading)}
 
 
 def choose_source(reported: Reading, observed: Reading | None, retries: int) -> Reading:
-    """Choose between SDKs and telemetry, for the current reading and the history. Telemetry counts retries as calls."""
+    """Return the SDKs' reading (`reported`), unless telemetry (`observed`) counts over twice as many calls.
+
+    Even then, the SDKs' reading wins if it is worse. `retries` are those that the SDKs reported.
+    """
     if observed is None:
         return reported
     if observed.failed and reported.cause == "error" and observed.cause in ("error", "unanswered"):
         # SDKs don't report how a call failed.
         reported = replace(reported, cause=observed.cause, status=observed.status)
+    # Telemetry counts each retry as a call.
     if 2 * (reported.calls + retries) >= observed.calls:
         return reported
+    # This compares `is_broken`, and then `is_failing`. Refusals don't count for the SDKs' reading here.
     if replace(reported, is_refused=False).rank[:2] > observed.rank[:2]:
         return replace(reported, is_partial=True)
     return observed

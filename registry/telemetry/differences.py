@@ -1,4 +1,7 @@
-"""Where measured calls and brokers contradict a design. A difference is only stated if it is certain."""
+"""Where measured calls and brokers contradict a design. A difference is only stated if it is certain.
+
+A share of slower calls above 0.01 means that the p99 is above that limit. Its `low` is the share that is certain.
+"""
 
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field

@@ -19,12 +19,16 @@ BURSTS = "From 5-minute averages: bursts are missed."
 
 @dataclass(frozen=True, slots=True)
 class Estimate:
+    """What was measured about one setting, in words. `pointer` is the setting's place in the record."""
+
     pointer: str
     label: str
     setting: str
+    """The value that the design states, or ""."""
     measured: str
     precision: str = ""
     span: str = ""
+    """When and where the calls were counted."""
     proposal: str = ""
     """A value for a blank setting, as a person would type it."""
 

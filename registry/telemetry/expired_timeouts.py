@@ -44,6 +44,7 @@ def find_timeouts(policies: Iterable[Mapping[str, int]], calls: FailedCalls) -> 
 
 
 def _fits(timeout: Timeout, calls: FailedCalls) -> bool:
+    """Whether calls that this timeout ends would take about as long as these did."""
     if NEAR_TIMEOUT * timeout.ms > calls.longest_ms:
         return False
     may_add_up = calls.were_retried and timeout.name != "total"

@@ -67,6 +67,7 @@ class Source:
 
     @property
     def is_exact(self) -> bool:
+        """Whether it counts each call, unlike sampled traces and counts of bytes."""
         return not self.is_sampled and self.protocol != "tcp"
 
     @property

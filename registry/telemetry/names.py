@@ -12,6 +12,7 @@ _KUBERNETES_HOST = re.compile(r"([^.]+)\.([^.]+)\.svc(?:\..+)?")
 _NAMESPACED = re.compile(r"(?:dns:///|([\w.-]+)/(?=.))?(.*)", re.DOTALL)
 _IPV4 = re.compile(r"(\d+\.\d+)\.[\d*]+\.[\d*]+")
 _POD = re.compile(r"(.+)-(?:[bcdfghj-np-tv-xz24-9]{6,10}-[bcdfghj-np-tv-xz24-9]{5}|\*)")
+"""The name of a Deployment's pod. Kubernetes builds its two endings from these characters."""
 _POD_HOST = re.compile(r"(\d+)-(\d+)-\d+-\d+\..+")
 _ADDRESS = re.compile(r"[\d.]+|.*:.*")
 NO_NAME = "(no name)"
@@ -78,6 +79,7 @@ def is_nameless(name: str) -> bool:
 
 
 def _to_stem(name: str) -> str:
+    """Return a name without plural endings and without words such as "service", to compare it with similar names."""
     return "-".join(word.removesuffix("s") for word in slugify(name).split("-") if not _FILLER.fullmatch(word))
 
 

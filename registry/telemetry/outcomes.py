@@ -28,13 +28,19 @@ _TIMEOUT = "(?i).*(time.?d?.?out|deadline).*|23"
 
 @dataclass(frozen=True, eq=False)
 class Outcomes:
-    """The first outcome with a condition that fits counts. Without one, the outcome is unknown."""
+    """For each outcome, the labels that show it.
+
+    The first outcome with a condition that fits counts. Without one, the outcome is unknown.
+    """
 
     cut_off: tuple[Condition, ...] = ()
+    """A timeout ended the call."""
     unanswered: tuple[Condition, ...] = ()
     error: tuple[Condition, ...] = ()
     refused: tuple[Condition, ...] = ()
+    """The provider got too many calls, as with 429."""
     denied: tuple[Condition, ...] = ()
+    """The provider didn't accept the credentials, as with 401 and 403."""
     not_found: tuple[Condition, ...] = ()
     declined: tuple[Condition, ...] = ()
     good: tuple[Condition, ...] = ({},)

@@ -12,7 +12,10 @@ _NO_FAILURE = Failure("", "", 0)
 
 
 class PairState(NamedTuple):
-    """It is stored as a list, so new fields belong at the end. Most fields are those of `Reading`."""
+    """The latest state of one pair. Most fields are those of `Reading`.
+
+    It is stored as a list, so new fields belong at the end.
+    """
 
     ends_s: float = 0
     calls: int = 0
@@ -24,14 +27,17 @@ class PairState(NamedTuple):
     wait_ms: float = 0
     doubt: str = ""
     called_s: float = 0
+    """The time of the last reading that had new calls."""
     usual_calls: int = 0
     """The calls of the window that ended at `called_s`."""
     shares_nameless_method: bool = False
+    """Whether one of its gRPC methods is also called without a provider's name."""
     refused: int | None = None
     not_found: int | None = None
     declined: int | None = None
 
     def to_reading(self) -> Reading:
+        # The fields from `ends_s` to `doubt` have the same order in both classes.
         reading = Reading(self.ends_s - WINDOW_S, *self[:9])
         reading.refused, reading.not_found, reading.declined = self.refused, self.not_found, self.declined
         return reading
@@ -40,6 +46,7 @@ class PairState(NamedTuple):
         return self.ends_s >= now_s - VANISHED_AFTER_S
 
     def has_stopped(self, now_s: float) -> bool:
+        """Whether several calls would have come since the last one, at the earlier rate."""
         return self.usual_calls * (now_s - self.called_s) / WINDOW_S >= MIN_EVIDENCE
 
 
@@ -90,6 +97,9 @@ def read_pairs(
 
     `nameless` are the consumer's current calls there that name no provider. `is_watched` says whether the consumer
     still has any series: after a restart, it has none for a provider that it hasn't called yet.
+
+    `has_methods` says whether the source names gRPC methods. A gRPC client that can't reach a provider omits its name,
+    so nameless failures may be this contract's. `is_lost` means that its calls seem to have turned into those.
     """
     current = [state for state in states if state.is_current(now_s)]
     latest = max(states, key=lambda state: (state.called_s, state.ends_s))

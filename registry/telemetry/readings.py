@@ -63,6 +63,7 @@ class PairReading:
     step: Rates = field(default_factory=Rates)
     """The time since the previous reading."""
     busiest_instance: float = 0
+    """The calls per second of the instance that makes the most."""
     buckets: Buckets = field(default_factory=dict)
     is_unusable: bool = False
     """Whether a value isn't a rate, such as NaN."""
@@ -70,6 +71,7 @@ class PairReading:
     sampled_s: float = 0
     """The time of its newest sample, or 0."""
     shares_nameless_method: bool = False
+    """Whether one of its gRPC methods is also called without a provider's name."""
 
     @property
     def has_calls(self) -> bool:

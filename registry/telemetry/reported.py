@@ -1,4 +1,7 @@
-"""Makes a contract's current reading from what its SDKs reported."""
+"""Makes a contract's current reading from what its SDKs reported.
+
+Lists of minutes have the newest first.
+"""
 
 from collections.abc import Sequence
 from itertools import takewhile
@@ -18,10 +21,13 @@ from .current import (
 
 
 class Minute(NamedTuple):
+    """The calls of one contract in one minute. The last four counters mean the same as in `Reading`."""
+
     starts_s: float
     calls: int
     failures: int
     rejected: int
+    """The calls that the caller's own breaker or limits didn't send. They are not among `calls`."""
     timeouts: int
     retries: int
     refused: int | None = None
@@ -64,7 +70,7 @@ def add_minutes(minutes: Sequence[Minute]) -> Minute:
 
 
 def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float = 0) -> Reading:
-    """`minutes` has the newest first."""
+    """Return the reading of these minutes."""
     reading = Reading(starts_s, ends_s, source=SDK)
     reading.calls = sum(minute.attempted for minute in minutes)
     reading.failed = sum(minute.failed for minute in minutes)
@@ -82,7 +88,7 @@ def read_minutes(minutes: Sequence[Minute], starts_s: float = 0, ends_s: float =
 
 
 def read_since_change(minutes: Sequence[Minute], ends_s: float) -> Reading:
-    """Leave out the minutes before a repair or a break."""
+    """Return the reading of the minutes since the last repair or break, or of all if there was none."""
     minutes = _find_repaired(minutes) or _find_broken(minutes) or minutes
     return read_minutes(minutes, min(minutes[-1].starts_s, ends_s), ends_s)
 

@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 NEAR_TIMEOUT = 0.8
+"""A call that waited for this share of a timeout is taken to have hit it."""
 MAX_UNKNOWN_SHARE = 0.01
 Buckets = dict[tuple[float, float], float]
 """The calls between two durations in ms. Both limits are stored, because services may change their buckets."""
@@ -22,7 +23,10 @@ class Range(NamedTuple):
 
 @dataclass(slots=True)
 class Summary:
-    """Counts are fractions, because they are rates multiplied by time."""
+    """The calls of one pair in a period.
+
+    Counts are fractions, because they are rates multiplied by time.
+    """
 
     calls: float = 0
     failed: float = 0

@@ -14,6 +14,7 @@ from .proposals import MIN_CALLS, MIN_TIMEOUT_MS, round_up
 from .wording import format_period
 
 Setting = tuple[str, str]
+"""The part of a policy and the name of the field."""
 TOTAL, READ, ATTEMPT = ("timeouts", "total_ms"), ("timeouts", "read_ms"), ("retry", "attempt_timeout_ms")
 HEADROOM = 1.5
 DAY_S = 86_400
@@ -100,6 +101,7 @@ def _find_obstacle(setting: Setting, affected: list[CountedCalls], timed: list[C
 
 
 def _raise_to_stated(policy: Policy, setting: Setting, measured_ms: int) -> int:
+    """Return the measured timeout, raised to cover the stated timeouts and, for a total, all attempts."""
     attempt_ms = max(measured_ms, policy.timeouts.read_ms or 0, policy.timeouts.connect_ms or 0)
     if setting != TOTAL:
         return attempt_ms
