@@ -14,7 +14,7 @@ EFFECTS = {
 
 
 def record_use(purpose: Purpose, token: object) -> None:
-    """A request from a browser has no token."""
+    """Remember which token was last used for a purpose. A request from a browser has none."""
     if not isinstance(token, Token) or token.person is None or token.person.is_external:
         return
     now = timezone.now()

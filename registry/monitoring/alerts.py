@@ -80,7 +80,10 @@ def close(alert: Alert, *, by: Person) -> None:
 
 
 def lock_alerts() -> None:
-    """The webhook and a reading could both add the same alert, so they take turns."""
+    """Lock the rows of the Alertmanagers until the transaction ends.
+
+    The webhook and a reading could both add the same alert, so they take turns.
+    """
     list(Alertmanager.objects.select_for_update(no_key=True).order_by("pk").values_list("pk"))
 
 
@@ -91,7 +94,7 @@ def note_arrived_tests(alerts: Sequence[AlertReport]) -> None:
 
 
 def build_rows(alerts: Sequence[AlertReport]) -> list[Alert]:
-    """Leave out test alerts, and those of no integration."""
+    """Return unsaved rows for the reports, without test alerts and those of no integration."""
     integrations = dict(
         Integration.objects.filter(slug__in={report.integration for report in alerts}).values_list("slug", "pk")
     )
@@ -140,7 +143,10 @@ def save_rows(rows: Sequence[Alert], *further_fields: str) -> None:
 
 
 def note_lost(ended: Sequence[Alert]) -> None:
-    """Alertmanager resolves every alert that Prometheus stops repeating, so such an end says nothing of the trouble."""
+    """Set `lost_at` on the alerts that ended while their Prometheus couldn't be read.
+
+    Alertmanager resolves every alert that Prometheus stops repeating, so such an end says nothing of the trouble.
+    """
     if not ended or not RuleReading.objects.exclude(problem="").exists():
         return
     for environment in Environment.objects.all():

@@ -1,4 +1,7 @@
-"""Judges the calls of each version, and remembers whether they last worked or failed (ADR 69)."""
+"""Judges the calls of each version, and remembers whether they last worked or failed (ADR 69).
+
+The `revision_number` 0 stands for calls of no version, such as those under an override.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -95,6 +98,7 @@ def _is_observed(reading: Reading) -> bool:
 def _advance(
     stored: Iterable[CallResult], minutes: dict[Key, list[VersionMinute]], observed: dict[Key, Reading]
 ) -> list[CallResult]:
+    """Return the results with these minutes and readings added. Nothing is saved."""
     results = {_get_key(result): result for result in stored}
     for key in (minutes.keys() | observed.keys()) - results.keys():
         results[key] = CallResult(**dict(zip(_KEY_COLUMNS, key, strict=True)), found_at=NEVER)
@@ -138,9 +142,10 @@ def _load_signed_percent(result: CallResult) -> float | None:
 
 
 def _add_reading(result: CallResult, reading: Reading, found_at: datetime) -> None:
-    """Pages need three failures to show a problem. A release has often only had a short test, so most calls do.
+    """Let a reading replace the result, unless it is older. One that proves nothing doesn't end a failure.
 
-    Calls that show neither end a proof, but not a failure.
+    Pages need three failures to show a problem. A release has often only had a short test, so here it is enough that
+    most calls failed.
     """
     proof = Proof.FAILS if 2 * reading.failed > reading.calls else reading.proof
     if found_at < result.found_at or (proof == Proof.NOT_PROVEN and result.works is False):

@@ -14,7 +14,10 @@ from registry.support.validation import Validator
 def build_columns(
     earlier: SyntheticCheck | None, contract: Contract, provider_url: str, secret: str, token_endpoint: str | None
 ) -> dict[str, Any]:
-    """Return the check's columns about its secret. With None as the endpoint, it keeps its own. Raises Invalid."""
+    """Return the check's columns about its secret. With None as the endpoint, it keeps its own. Raises Invalid.
+
+    `secret` is the name of a file. An endpoint is signed if the record names its server.
+    """
     earlier = earlier or SyntheticCheck()
     if token_endpoint is None:
         token_endpoint = earlier.token_endpoint if secret else ""

@@ -1,4 +1,7 @@
-"""The served design records, as the files for monitoring tools are written from them. Read-only."""
+"""The served design records, as the files for monitoring tools are written from them. Read-only.
+
+A `Subject` is an integration with the versions that its files are written for.
+"""
 
 import hashlib
 from collections.abc import Iterable, Iterator

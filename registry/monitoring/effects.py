@@ -1,4 +1,7 @@
-"""What an action in an outage will do to the calls that SDKs report, and what it did."""
+"""What an action in an outage will do to the calls that SDKs report, and what it did.
+
+Times that end in `_s` are Unix times. Lists of minutes have the newest first.
+"""
 
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
@@ -45,7 +48,10 @@ def describe_opening(release: Release, minutes: Sequence[Minute], *, is_open_eve
 
 
 def _find_newest(minutes: Sequence[Minute]) -> Minute | None:
-    """Earlier minutes aren't added, because the provider may have failed or recovered since."""
+    """Return the newest minute with calls, if it is recent.
+
+    Earlier minutes aren't added, because the provider may have failed or recovered since.
+    """
     start_s = timezone.now().timestamp() - WINDOW_S
     return next((minute for minute in minutes if minute.attempted and minute.starts_s > start_s), None)
 

@@ -1,4 +1,7 @@
-"""Keeps a failed test until it passes, or an owner dismisses it (ADR 73)."""
+"""Keeps a failed test until it passes, or an owner dismisses it (ADR 73).
+
+A failure counts from its version on, until the version that `passed_in` names.
+"""
 
 from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
@@ -32,7 +35,10 @@ HAS_CHANGED = "One of these tests has run again, or was dismissed."
 def store_run(
     version: Version, failures: Sequence[FailedTest], passed_keys: Collection[str], *, by: Person | System
 ) -> bool:
-    """Return whether the run changed anything. The caller holds the integration's lock."""
+    """Store a run's failures, and end the earlier ones that it passed or repeated.
+
+    Return whether that changed anything. The caller holds the integration's lock.
+    """
     revision = version.revision
     earlier_tests = select_failed_tests([revision.integration_id])
     failed_keys = {failure.key for failure in failures}
@@ -74,7 +80,10 @@ def _is_reported_by(reporter: Person | System) -> Q:
 
 
 def _end(tests: Sequence[FailedTest], revision: Revision) -> bool:
-    """Return whether one of them counted. A failure of an earlier version still counts for that version."""
+    """End these failures from this version on, and return whether one of them counted for it.
+
+    A failure of an earlier version still counts for that version.
+    """
     own_ids = [test.pk for test in tests if test.revision_id == revision.pk]
     inherited_ids = [test.pk for test in tests if test.revision_id != revision.pk and test.counts_for(revision)]
     FailedTest.objects.filter(pk__in=own_ids).delete()

@@ -21,6 +21,8 @@ from registry.support.validation import Validator, mask_and_advise
 
 @dataclass(slots=True)
 class Receipt:
+    """What became of the tests. An unmatched test belongs to no scenario."""
+
     stored: dict[str, scenario_results.Outcome] = field(default_factory=dict)
     unmatched_tests: list[str] = field(default_factory=list)
     unmatched_failures: list[str] = field(default_factory=list)

@@ -26,7 +26,9 @@ class LatestCalls:
     calls: Counter[str] = field(default_factory=Counter)
     failed: Counter[str] = field(default_factory=Counter)
     failing_releases: set[int] = field(default_factory=set)
+    """The numbers of the releases with which calls failed."""
     ended: set[str] = field(default_factory=set)
+    """The instances that have sent their last report."""
 
     @property
     def sentence(self) -> str:
@@ -37,6 +39,7 @@ class LatestCalls:
     @property
     def failing_instances(self) -> str:
         """A sentence that names the failing instances, if the others succeeded too often for that to be chance."""
+        # A plus before a counter leaves out the names whose count is 0.
         failing = sorted(+self.failed)
         working = (+self.calls).keys() - failing - self.ended
         if not failing or any(self.failed[name] < MIN_EVIDENCE for name in failing):

@@ -18,7 +18,11 @@ class Change:
 
 
 def list_changes(releases: list[Release], since: datetime, *, is_exact: bool) -> list[Change]:
-    """`releases` are those of one integration, the newest first. Its first release changed no settings."""
+    """Return the changes from shortly before the failures began at `since`, the newest first.
+
+    `releases` are those of one integration, the newest first. Its first release changed no settings. `is_exact` says
+    whether `since` is known to the second.
+    """
     latest_start = since if is_exact else since + START_UNCERTAINTY
     changes = []
     for index, release in enumerate(releases[:-1]):

@@ -26,7 +26,10 @@ def name_change(release: Release) -> str:
 
 
 def describe_change(release: Release) -> str:
-    """It follows the version's name, which after a rollback is the one that returned."""
+    """Say how and when a release was made.
+
+    It follows the version's name, which after a rollback is the one that returned.
+    """
     event = "returned by a rollback" if release.kind == Release.Kind.ROLLED_BACK else release.get_kind_display().lower()
     return f"{event} at {release.released_at:%H:%M} UTC"
 

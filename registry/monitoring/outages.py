@@ -1,4 +1,7 @@
-"""Makes one problem of all calls that fail in one system. Read-only, with a fixed number of queries."""
+"""Makes one problem of all calls that fail in one system. Read-only, with a fixed number of queries.
+
+A caller is one contract in one environment. The cause `cut_off` means that a timeout ended the calls.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -195,13 +198,19 @@ class Outage:
 
     @property
     def is_start_known(self) -> bool:
-        """The minutes that SDKs report are only kept for a while, and telemetry may have had a gap."""
+        """Whether `since` is the real start, and not only the earliest time that is known.
+
+        The minutes that SDKs report are only kept for a while, and telemetry may have had a gap.
+        """
         is_old = self.since < timezone.now() - TRAFFIC_RETENTION + timedelta(minutes=2)
         return self.callers[0].has_sdk and not is_old
 
     @property
     def is_recovering(self) -> bool:
-        """One good report doesn't end an outage, but its calls no longer fail."""
+        """Whether the latest reports of all callers have calls, and no failures.
+
+        One good report doesn't end an outage, but its calls no longer fail.
+        """
         return all(caller.latest.calls.total() and not caller.latest.failed.total() for caller in self.callers)
 
     @property
@@ -243,7 +252,10 @@ def _read_timeouts_ms(settings: dict[str, Any]) -> dict[str, int]:
 
 
 def list_suspect_ids(*, limit: int | None) -> list[int]:
-    """Return the integrations whose readings may be failing or unknown."""
+    """Return the integrations whose readings may be failing or unknown.
+
+    One query chooses them roughly, so that only their readings have to be loaded.
+    """
     suspects = sql.select(
         _SUSPECTS,
         starts_at=find_window_start(),
@@ -386,6 +398,7 @@ def _get_revision_id(caller: Caller) -> int:
 
 
 def _add_changes(outages: list[Outage]) -> None:
+    """Set each outage's `changes` and `earlier_release`. The provider's own, onward calls count too."""
     earliest = min(outage.since for outage in outages) - SUSPICION_WINDOW
     providers = {outage.system.slug for outage in outages if not outage.lacks_credentials}
     onward = IndexedContract.objects.filter(
@@ -423,12 +436,18 @@ def _add_changes(outages: list[Outage]) -> None:
 
 
 def _needs_history(caller: Caller, earliest: datetime) -> bool:
-    """Calls that their timeout cuts off may use an earlier release, however old the last one is."""
+    """Whether to load the caller's releases: its last one is recent, or its calls time out.
+
+    Calls that their timeout cuts off may use an earlier release, however old the last one is.
+    """
     return caller.release is not None and (caller.release.released_at >= earliest or caller.reading.cause == "cut_off")
 
 
 def _find_rollback_target(outage: Outage, changes: list[outage_changes.Change]) -> Release | None:
-    """A version that went live during the outage may be its repair. It is only suspect once its own calls fail."""
+    """Return the release to which the latest suspect change could be rolled back.
+
+    A version that went live during the outage may be its repair. It is only suspect once its own calls fail.
+    """
     for change in reversed(changes):
         callers = [caller for caller in outage.callers if caller.integration.pk == change.release.integration_id]
         failing_numbers = set().union(*(caller.latest.failing_releases for caller in callers))

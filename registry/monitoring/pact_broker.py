@@ -114,6 +114,7 @@ def _store(
 
 
 def _replaces(report: ReportedResult, last_result: ScenarioResult) -> bool:
+    """Whether the broker's result should take the place of the stored one."""
     if report.outcome == "passed" and report.verified_at and last_result.verified_at is None:
         # What CI reported yields only to a newer pass.
         return report.verified_at > last_result.reported_at

@@ -1,4 +1,8 @@
-"""The SQL that counts a queue's messages for `queue_states`. Its cost doesn't depend on their number."""
+"""The SQL that counts a queue's messages for `queue_states`. Its cost doesn't depend on their number.
+
+A source's `depth` is the broker's count, and `harvested` is how many messages the registry has collected. The ledger
+check stores the number of messages in each state. In the mode `cursor` the queue is a log, which keeps them.
+"""
 
 from django.db.models import DateTimeField, JSONField
 

@@ -1,4 +1,9 @@
-"""The one count and state of a dead-letter queue, in the words that every page and mail uses."""
+"""The one count and state of a dead-letter queue, in the words that every page and mail uses.
+
+In the mode `COUNTS`, only the broker's count (`depth`) is known. Otherwise messages are collected (`harvested`):
+`CONSUME` takes them from the broker, and a log keeps them. The ledger has stored counts of each state, for large
+queues.
+"""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -67,6 +72,7 @@ class Remark:
 class QueueState:
     source_id: int
     place: str
+    """The name of the queue at its broker."""
     environment_id: int
     is_read: bool
     """False if its messages are only counted."""
@@ -76,6 +82,7 @@ class QueueState:
     remarks: list[Remark]
     doubt: Doubt | None
     trouble: str
+    """Why it can't be read, or ""."""
     read_at: datetime | None
     waits_since: datetime | None
 
@@ -98,6 +105,7 @@ class QueueState:
 
     @property
     def mark(self) -> str:
+        """The name of the symbol that pages show for it."""
         if self.needs_attention:
             return "attention"
         if self.doubt == Doubt.SWITCHED_OFF:

@@ -1,4 +1,8 @@
-"""Writes the history of all integrations from the reports of SDKs and the counts of brokers."""
+"""Writes the history of all integrations from the reports of SDKs and the counts of brokers.
+
+A point of the history holds running totals, and exists once for each step: the length of its interval in seconds. A
+snapshot is an earlier total, from which the calls of the last 30 days are computed.
+"""
 
 import json
 from datetime import datetime, timedelta
@@ -128,7 +132,10 @@ def find_observed_steps(environment: Environment, now: datetime) -> dict[int, li
 
 
 def _follow_reading(health: Health, last_source: str | None) -> list[int]:
-    """The history has one source for all contracts: that of the failing one, or else of the busiest."""
+    """Return the steps that telemetry writes. SDKs write the others.
+
+    The history has one source for all contracts: that of the failing one, or else of the busiest.
+    """
     reading = max(health.readings, key=lambda own: (own.is_broken, own.is_failing, own.calls), default=None)
     if reading is None or reading.calls < MIN_EVIDENCE:
         is_observed = bool(last_source)

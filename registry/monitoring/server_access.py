@@ -38,7 +38,10 @@ def clean_access(validator: Validator, access: Access) -> Access:
 
 
 def set_secret(validator: Validator, server: ConnectedServer, cleaned: Access, secret: str | None) -> None:
-    """`server` still has its old address. Without `secret`, the stored one stays; "" removes it."""
+    """Encrypt the secret into `server`, which still has its old address and isn't saved.
+
+    Without `secret`, the stored one stays; "" removes it.
+    """
     if secret is None and server.sealed_secret and cleaned.url != server.url:
         validator.add_error("secret", "can't be reused with a new URL", "Enter it again, or remove it.")
     if secret is not None:

@@ -21,7 +21,10 @@ class Servers:
 
 
 def load_servers(environment: Environment) -> Servers:
-    """The files cover all environments, so production's servers stand in where an environment has no rules."""
+    """Return the servers that answer for an environment.
+
+    The files cover all environments, so production's servers stand in where an environment has no rules.
+    """
     readings = list(RuleReading.objects.select_related("server__environment"))
     by_environment = {reading.server.environment: reading for reading in readings if reading.server}
     candidates = [by_environment[place] for place in list_answering(environment, by_environment)]

@@ -51,6 +51,7 @@ class RunPlan:
 
     trigger: str
     target_hash: str
+    """A hash of where and when the contract is checked. Empty if the version lacks it here."""
     request: SyntheticRequest | None
     problem: str = ""
 
@@ -105,6 +106,7 @@ def _claim() -> list[tuple[SyntheticCheck, RunPlan]]:
             if plan.request and (periods := excused.get((check.integration_id, check.environment_id, check.contract))):
                 plan = replace(plan, request=replace(plan.request, excused=tuple(periods)))
             # Releases up to 0.8.0 didn't keep their checks on the served version.
+            # This pauses the check if it has no target, and resumes it otherwise.
             checked_versions.follow(check, plan.target_hash)
             check.due_at = compute_next_run(plan.trigger, now, check.pk * GOLDEN_RATIO % 1)
             claimed.append((check, plan))

@@ -62,7 +62,10 @@ def _would_inhibit(test_labels: dict[str, str], state: AlertState, evidence: Ale
 
 
 def can_be_tested(state: AlertState) -> bool:
-    """A test brings its own input, and shows whether failed notifications work again."""
+    """Whether a test of this alert may be sent. Missing input or failing notifications don't prevent it.
+
+    A test brings its own input, and shows whether failed notifications work again.
+    """
     if not state.signed_receivers or state.variant.environment or state.routing.muting:
         return False
     if state.rule == LOADED:

@@ -27,6 +27,7 @@ from registry.monitoring.server_readings import list_answering
 RESENT_WITHIN = timedelta(minutes=3)
 """Alertmanager forgets its alerts at a restart, until Prometheus sends them again."""
 _OPERATORS = {(True, False): "=", (False, False): "!=", (True, True): "=~", (False, True): "!~"}
+"""By a matcher's `isEqual` and `isRegex`."""
 _NOT_ALERTMANAGER = "The answer is not from Alertmanager. Check the URL: its usual port is 9093."
 
 
@@ -35,7 +36,9 @@ class Snapshot:
     taken_at: datetime
     running_since: datetime
     routes: dict[str, list[LoadedRoute]]
+    """By the slug of the integration that they are limited to. The others have the key ""."""
     silences: list[tuple[list[list[str]], str]]
+    """The matchers and the end of each active silence."""
     alerts: list[AlertReport]
     further_columns: dict[str, object] = field(default_factory=dict)
 
@@ -153,6 +156,7 @@ def _store_alerts(snapshot: Snapshot) -> None:
 
 
 def _end_absent_alerts(server: Alertmanager, snapshot: Snapshot) -> None:
+    """End the firing alerts that this Alertmanager should have, but no longer has."""
     absent = Alert.objects.firing().filter(seen_at__lt=snapshot.taken_at).exclude(polled_at=snapshot.taken_at)
     connected = [other.environment for other in Alertmanager.objects.select_related("environment")]
     has_just_started = snapshot.taken_at - snapshot.running_since < RESENT_WITHIN

@@ -20,11 +20,13 @@ class RuleSet(NamedTuple):
     """The loaded alerts of one version."""
 
     environment: str
+    """Empty for the rules of production, and of the environments with the same alerts."""
     is_rolled_out: bool
     version: str
     hashes: list[str]
     reads_telemetry: bool
     has_current_telemetry: bool
+    """Whether the rules look for calls where the telemetry now has them."""
     damaged_hashes: Sequence[str] = ()
     """The alerts whose rules were edited or removed, or fail."""
 
@@ -51,6 +53,7 @@ class AlertEvidence:
     seen_alerts: Sequence[Alert] = ()
     """The alerts that Alertmanager has, and those that ended under a silence."""
     reporting_problem: str = ""
+    """Why the token of Alertmanager's webhook no longer works, or ""."""
 
     @property
     def external_labels(self) -> dict[str, str]:

@@ -38,5 +38,6 @@ def fetch_inputs(
 
 def add_lost(present: set[Input], stored: Iterable[Iterable[Any]]) -> list[Input]:
     """Remember each metric that an environment once had, which tells a lost input from one that was never set up."""
+    # The first two fields are the metric and the environment.
     lost = {Input._make(entry)[:2] for entry in stored} - {series[:2] for series in present}
     return sorted([*present, *(Input(metric, environment, "", is_present=False) for metric, environment in lost)])

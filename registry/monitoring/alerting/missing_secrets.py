@@ -10,7 +10,10 @@ from registry.releases.plans.plan import Plan
 
 
 def list_warnings(plan: Plan) -> list[str]:
-    """A receiver that only this version has isn't loaded yet, so nothing is known of its secret."""
+    """Return a sentence for each signed receiver that Alertmanager has without a secret or server.
+
+    A receiver that only this version has isn't loaded yet, so nothing is known of its secret.
+    """
     signed = _list_signed_receivers(plan)
     if not signed:
         return []

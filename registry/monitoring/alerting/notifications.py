@@ -20,6 +20,8 @@ _SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400, "w": 604_800,
 
 
 class Count(NamedTuple):
+    """The notifications of one channel and receiver. These two fields, `count[:2]`, are its key."""
+
     channel: str
     receiver: str
     """Empty unless Alertmanager has the feature `receiver-name-in-metrics`."""

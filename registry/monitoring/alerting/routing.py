@@ -35,12 +35,14 @@ class Routing:
 
     @property
     def muting(self) -> str:
+        """Why Alertmanager holds the alert back, or ""."""
         if self.silenced_until:
             return f"Silenced until {self.silenced_until:%-d %B, %H:%M} UTC"
         return f"Inhibited by {self.inhibited_by}" if self.inhibited_by else ""
 
 
 def check_routing(labels: Mapping[str, str], signed: list[str], evidence: AlertEvidence, now: datetime) -> Routing:
+    """Return where an alert with these labels would go. `signed` are the receivers that the record names."""
     alertmanager = evidence.servers.alertmanager
     if reason := explain_unread("Alertmanager", alertmanager, now):
         doubt = doubt_server(reason, is_connected=alertmanager is not None)
@@ -105,5 +107,8 @@ def _check_way_to_registry(routes: list[LoadedRoute], alertmanager: Alertmanager
 
 
 def remove_namespace(receiver: str, signed: list[str]) -> str:
-    """The Prometheus Operator puts a namespace and a resource before each name."""
+    """Return the signed name that a loaded receiver stands for, or else its own.
+
+    The Prometheus Operator puts a namespace and a resource before each name.
+    """
     return next((name for name in signed if receiver.endswith(f"/{name}")), receiver)

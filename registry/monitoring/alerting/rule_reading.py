@@ -118,6 +118,7 @@ def _fetch_alert_rules(fetch: Callable[[str], Any]) -> dict[str, set[str]] | Non
 
 
 def _list_damaged(labels: Mapping[str, str], outlines: set[str] | None) -> list[str]:
+    """Return the hashes of the alerts whose rule was edited or removed, or fails. `outlines` are those that work."""
     if outlines is None:
         return []
     pairs = zip(labels.get("hashes", "").split(), labels.get("outlines", "").split(), strict=False)
@@ -125,7 +126,10 @@ def _list_damaged(labels: Mapping[str, str], outlines: set[str] | None) -> list[
 
 
 def _build_query(label_filter: str) -> str:
-    """The series only has the filter's labels on a server that gathers several others and tells them apart."""
+    """Return the query for the series that say which rules are loaded.
+
+    The series only has the filter's labels on a server that gathers several others and tells them apart.
+    """
     alternatives = [
         f'({LOADED_RULES}{{{matcher[0]}}} or {LOADED_RULES}{{{matcher[1]}=""}})'
         for matcher in _MATCHER.finditer(label_filter)

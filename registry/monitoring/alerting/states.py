@@ -23,7 +23,9 @@ class AlertState:
     variant: Variant
     signed_receivers: list[str]
     rule: Verdict
+    """Whether Prometheus evaluates the signed rule."""
     input: Verdict
+    """Whether Prometheus has the series that the rule reads."""
     routing: Routing
     label_sets: list[dict[str, str]]
     """The labels with which it would arrive at Alertmanager, for each contract."""
@@ -31,10 +33,12 @@ class AlertState:
 
     @property
     def verdict(self) -> Verdict:
+        """The worst part of its way to the signed receivers."""
         return self._find_worst(self.routing.verdict if self.signed_receivers else LOADED)
 
     @property
     def rollback_verdict(self) -> Verdict:
+        """The worst part of its way to the registry, which an automatic rollback needs."""
         return self._find_worst(self.routing.to_registry) if self.rule.was_set_up else self.rule
 
     def _find_worst(self, way: Verdict) -> Verdict:
@@ -131,6 +135,7 @@ def count_unsigned_alerts(states: list[AlertState], environment: Environment, ev
 
 
 def _select_rule_sets(evidence: AlertEvidence, environment: Environment) -> list[RuleSet]:
+    """Return the environment's own loaded rules, or else the general ones, together with those of its rollout."""
     own_sets = [rule_set for rule_set in evidence.rule_sets if rule_set.environment == environment.slug]
     if all(rule_set.is_rolled_out for rule_set in own_sets):
         return [rule_set for rule_set in evidence.rule_sets if not rule_set.environment] + own_sets

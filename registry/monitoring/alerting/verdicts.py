@@ -19,7 +19,9 @@ class Verdict(NamedTuple):
     state: State
     reason: str = ""
     is_installation_wide: bool = False
+    """Whether the cause is in a server or its connection, and so isn't this integration's own."""
     was_set_up: bool = True
+    """False if this part of the way has never been set up, as opposed to having broken."""
     is_unread: bool = False
     """Whether a connected server doesn't answer, which setting alerts up again wouldn't cure."""
 
@@ -29,6 +31,7 @@ class Verdict(NamedTuple):
 
     @property
     def rank(self) -> int:
+        """A sort key that is lower for a worse state."""
         return list(State).index(self.state)
 
 
@@ -36,4 +39,5 @@ LOADED = Verdict(State.LOADED)
 
 
 def doubt_server(reason: str, *, is_connected: bool) -> Verdict:
+    """Return the verdict for a server from which nothing is known."""
     return Verdict(State.NOT_KNOWN, reason, is_installation_wide=True, was_set_up=is_connected, is_unread=is_connected)

@@ -77,6 +77,7 @@ def _load_disruptions(kind: Kind, now: datetime) -> list[TrackedDisruption]:
 
 
 def _group_into_outages(disruptions: list[TrackedDisruption], now: datetime) -> list[list[TrackedDisruption]]:
+    """Return the disruptions that share a notice: those of one group whose outage has the same start."""
     lasting = [disruption.row for disruption in disruptions if disruption.row.pk and disruption.can_be_joined(now)]
     starts = {row.group: row.outage_started_at for row in lasting}
     outages = defaultdict(list)
@@ -91,6 +92,7 @@ def _group_into_outages(disruptions: list[TrackedDisruption], now: datetime) -> 
 
 
 def _address_messages(outages: list[list[TrackedDisruption]], now: datetime) -> dict[Message, list[Person]]:
+    """Return the notices to send, each with its readers. This also updates `notified_ids` in the rows."""
     eventful, disruptions = [], []
     for outage in outages:
         if any(disruption.is_news for disruption in outage) or _find_relieved_ids(outage, now):

@@ -48,7 +48,10 @@ def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom
 
 
 def _list_outage_facts(callers: list[outages.Caller]) -> dict[tuple[int, str], tuple[str, ...]]:
-    """Return them by environment and group. This also gives the broken callers their latest calls."""
+    """Return the lines about each outage, by environment ID and group.
+
+    This also sets `latest` on the failing callers of those environments.
+    """
     facts = {}
     for environment in {caller.environment for caller in callers if caller.reading.is_broken}:
         for outage in outages.group_by_provider(caller for caller in callers if caller.environment == environment):

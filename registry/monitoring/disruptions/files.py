@@ -31,6 +31,7 @@ def read_symptoms(keys: Collection[str], _: DisruptionWatch) -> Iterator[Symptom
         key = f"{group}/{environment.pk}/{due.contract}"
         yield Symptom(
             key=key,
+            # A deadline that already has a disruption isn't announced again.
             state=State.IDLE if key in keys else State.FAILING,
             observed_at=now,
             environment=environment,

@@ -16,6 +16,7 @@ from registry.support.page_paths import build_path
 
 
 def read_symptoms(keys: Collection[str], watch: DisruptionWatch) -> list[Symptom]:
+    """Compare each queue's count with that of the last run, and put the new counts into `watch.counts`."""
     sources = DeadLetterSource.objects.active().filter(broker__environment__is_production=True)
     earlier_counts, watch.counts = watch.counts, {}
     arrivals = {int(key): 0 for key in keys}

@@ -8,6 +8,7 @@ from registry.monitoring.disruptions.symptoms import CALM_MINUTES, Kind, State, 
 from registry.notifications.kinds import NoticeKind
 
 DORMANT_AFTER = timedelta(hours=1)
+"""A disruption without a failure for this long has gone quiet."""
 JOINS_WITHIN = timedelta(hours=6)
 """For how long new failures join an outage. Limited, so that a contract that stays broken can't hide the next outage.
 """
@@ -23,6 +24,7 @@ class TrackedDisruption:
     event_kind: NoticeKind | None = None
     """Set if it has just begun or recovered. The event has the name of the notice."""
     is_news: bool = False
+    """Whether its owners should hear of the failure now: it is new, or had settled."""
     owners: set[Person] = field(default_factory=set)
     explanations: list[str] = field(default_factory=list)
     """Planned work that may be the cause. Like `owners`, only loaded when there is something to tell."""
@@ -33,6 +35,7 @@ class TrackedDisruption:
         return self.symptom.possible_group_names.get(group, self.symptom.group_name)
 
     def advance(self, now: datetime) -> None:
+        """Update the row, `event_kind` and `is_news` from the current symptom. Nothing is saved."""
         row, symptom = self.row, self.symptom
         if symptom.state is State.FAILING:
             if row.pk and row.is_backlog and self.is_settled(now):
@@ -71,6 +74,7 @@ class TrackedDisruption:
         return is_recent and not self.row.is_backlog and not self.is_settled(now)
 
     def is_over(self, now: datetime) -> bool:
+        """Whether its row can be deleted."""
         if self.row.has_recovered:
             return not self.row.notified_ids
         is_recovering = self.symptom.state is State.CALM and bool(self.kind.recovery_kind)

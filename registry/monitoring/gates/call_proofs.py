@@ -1,4 +1,8 @@
-"""What the calls of one environment say about a version: it works, it fails, or it is not proven."""
+"""What the calls of one environment say about a version: it works, it fails, or it is not proven.
+
+A result's `works` is None if its calls prove nothing. Its `revision_number` is 0 for calls of no version, such as those
+under an override.
+"""
 
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -101,11 +105,15 @@ class Calls:
 
 
 def _is_telling(result: CallResult) -> bool:
+    """Whether its calls fail, or have worked at some time."""
     return result.works is False or result.has_worked
 
 
 def _find_failure(own: list[CallResult], others: list[CallResult], period: LivePeriod) -> CallResult | None:
-    """A version inherits the last result until its own calls tell. After that, only calls of no version count too."""
+    """Return the failure that counts against a version. `own` are its results, and `others` the rest.
+
+    A version inherits the last result until its own calls tell. After that, only calls of no version count too.
+    """
     candidates = list(filter(_is_telling, own))
     if not candidates:
         candidates = others

@@ -77,7 +77,7 @@ def _has_processed_messages(integration: Integration, environment: Environment, 
 
 
 def _check_circuit_breakers(readings: list[Reading], current: EnvironmentState) -> Check:
-    """An idle breaker is no outage, but the last that it saw was failures."""
+    """Fail for open breakers, and for idle ones: half open and without calls, they last saw failures."""
     name = current.environment.name
     if not any(reading.breakers for reading in readings):
         return Check(
@@ -93,7 +93,7 @@ def _check_circuit_breakers(readings: list[Reading], current: EnvironmentState) 
 
 
 def _check_unsigned_calls(readings: list[Reading], current: EnvironmentState) -> list[Check]:
-    """A service may still call a contract by a name that the served version has dropped."""
+    """Fail for failing calls of a contract that the served version lacks, which a service may still make."""
     names = {contract.name for contract in current.revision.record.contracts} if current.revision else set()
     failing = [reading for reading in readings if reading.contract not in names and reading.proof == Proof.FAILS]
     fix = "Change the service, or keep that contract in the design."

@@ -1,4 +1,7 @@
-"""Checks whether a version can be released in an environment, and gives the reasons."""
+"""Checks whether a version can be released in an environment, and gives the reasons.
+
+With `requires_results`, some checks that would only be "not checked" fail, such as tests without a result.
+"""
 
 from collections import defaultdict
 from dataclasses import dataclass, replace
@@ -45,6 +48,7 @@ class Place:
     trouble: list[Check]
     """The failed checks of another version that is live there."""
     is_measured: bool
+    """Whether calls of the version's contracts are measured there."""
 
 
 def check_release(integration: Integration, revision: Revision, environment: Environment) -> list[Check]:

@@ -53,6 +53,7 @@ def _check_observed_use(integration: Integration) -> list[Check]:
     recent = measurements.select_called_since(integration.pk, timezone.now() - HOUR)
     measurement = recent.select_related("environment").first()
     if measurement is None:
+        # A detour is a way that calls may take without being counted, such as through a gateway.
         detours = Observation.objects.unaccepted().filter(integration=integration, kind=DETOUR)
         fix = "Make sure that the integration is unused. Then accept this entry under Observed calls on its overview."
         return [Check("observed_calls", "failed", f"{entry.subject}: {entry.observed}", fix) for entry in detours[:1]]

@@ -24,6 +24,7 @@ from registry.telemetry.summary import Summary
 from registry.telemetry.wording import describe_basis, format_p99, format_percent, format_period, format_rough
 
 SETTLED_AFTER_S = 3_600
+"""After this much time with calls, a pair's usual load is stored as `settled_per_minute`."""
 STILL_IN_USE = timedelta(days=1)
 _DATA_STORE = re.compile(
     r"(?:.*[-_.])?(?:redis|valkey|memcached|postgres(?:ql)?|mysql|mariadb|mongo(?:db)?|cassandra|mssql)(?:[-_.:].*)?"
@@ -99,6 +100,7 @@ class CallComparison:
                 yield from self._check_contract(*pair, design, contracts)
 
     def _check_for_design(self, traffic: Traffic) -> Iterator[Entry]:
+        """Yield an entry if the calls have no design in force: they are undesigned, or their design is retired."""
         between = self.designs.by_pair.get((traffic.consumer, traffic.provider), ())
         other_protocols = {*OTHER_THAN_HTTP} - {_find_protocol(traffic)}
         designs = [design for design in between if design.protocol not in other_protocols]
@@ -138,6 +140,7 @@ class CallComparison:
         return partial(Entry, environment_id=self.environment.pk, consumer=consumer, provider=provider, **columns)
 
     def _check_contract(self, consumer: str, provider: str, design: Design, contracts: list[Design]) -> Iterator[Entry]:
+        """Yield the entries of a contract in force. `contracts` are all of those between the same two systems."""
         traffic = self.traffic_by_pair.get((consumer, provider))
         build_entry = self._prepare_entry(
             consumer, provider, traffic, integration_id=design.integration_id, subject=design.name

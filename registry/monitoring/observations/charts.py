@@ -1,4 +1,7 @@
-"""Continues the health history with the calls that telemetry has, where it is the chosen source."""
+"""Continues the health history with the calls that telemetry has, where it is the chosen source.
+
+A point of the history holds running totals, and exists once for each step: the length of its interval in seconds.
+"""
 
 import json
 from collections import defaultdict
@@ -56,6 +59,7 @@ _CONTINUE = """
         is_uncertain = point.is_uncertain OR excluded.is_uncertain
 """
 _NO_COUNTS = (0,) * (len(LATENCY_BUCKETS_MS) + 3)
+"""The calls, the failures, and the latency buckets, of which the last has no limit."""
 
 
 class Growth:

@@ -13,6 +13,7 @@ from registry.telemetry.instrumentation import BY_NAME, Selector, describe_sourc
 from registry.telemetry.pair_states import PairState, read_pairs
 
 Parts = Mapping[str, list[Selector]]
+"""By the name of each source, the pairs that make up a contract's calls there."""
 
 
 class ServerState:
@@ -38,6 +39,7 @@ class ServerState:
         return reading
 
     def find_concern(self, reading: Reading) -> str:
+        """Return why *Problems* should look at the reading: "failing", "unknown", "some" for some failures, or ""."""
         if reading.is_failing or reading.lacks_successes:
             return "failing"
         if reading.may_hide_outage(self.now_s):

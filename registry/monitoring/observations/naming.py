@@ -64,6 +64,7 @@ class Resolver:
         }
         if len(providers) == 1 and text not in self.names.aliases and text not in self.names.separate_names:
             return providers.pop(), True
+        # A contract names a host of this name, but in another namespace, which is the field at index 1.
         is_elsewhere = any(
             host.name == address.name and host[1] and address[1] not in ("", host[1]) for host, _ in hosts
         )

@@ -1,4 +1,8 @@
-"""Reads the week before a server was connected, so that the lists are full at once. It goes from old to new."""
+"""Reads the week before a server was connected, so that the lists are full at once. It goes from old to new.
+
+`server.past` holds the progress: `until` is the end of that week, `step` the next index of `STEPS`, and `complete_s`
+the time since which all steps were complete. It is empty once the week is read.
+"""
 
 import time
 from datetime import UTC, datetime, timedelta

@@ -36,14 +36,18 @@ PairKey = tuple[str, str, str]
 
 @dataclass(slots=True)
 class Reading:
+    """All that one server answered at one time."""
+
     at: datetime
     seconds: float
     """The time that the rates stand for."""
     has_gap: bool = False
+    """Whether the last reading is too long ago for this one to cover the time since."""
     is_past: bool = False
     metrics: list[str] = field(default_factory=list)
     pairs: dict[PairKey, PairReading] = field(default_factory=dict)
     sources: list[dict[str, Any]] = field(default_factory=list)
+    """For each source, its number of pairs, its problem and its remarks, as they are stored with the server."""
     instance_calls: list[instances.InstanceCalls] = field(default_factory=list)
 
     @property

@@ -54,7 +54,10 @@ class Silence:
         return ""
 
     def explain_doubt(self, consumer: str, provider: str, design: Design) -> str:
-        """Return why it can't be said that the contract had no calls for the set time. Empty if it can."""
+        """Return why it can't be said that the contract had no calls for the set time. Empty if it can.
+
+        The set time is the server's `silent_after_minutes`, which began at `cutoff`.
+        """
         traffic = self.traffic_by_pair.get((consumer, provider))
         server = self.server
         if server.state != "working" or server.complete_since is None:
@@ -81,7 +84,10 @@ class Silence:
         return ""
 
     def _list_possible_aliases(self, consumer: str, provider: str, traffic: Traffic | None) -> list[str]:
-        """Ignoring a name doesn't say what it is, so ignored ones count too."""
+        """Return the names without a system under which the contract's calls may be recorded.
+
+        Ignoring a name doesn't say what it is, so ignored ones count too.
+        """
         callees = [
             other for other in self.recent_by_consumer.get(consumer, ()) if other.provider in other.unknown_names
         ]

@@ -16,6 +16,7 @@ DAYS = 7
 CLEARLY_MORE = 1.1
 MIN_MORE_CALLS = 10
 SAME_TIME = timedelta(minutes=10)
+"""Times that are closer than this count as the same."""
 
 
 @dataclass(slots=True)
@@ -36,6 +37,7 @@ class Traffic:
 
     @property
     def parts(self) -> dict[str, list[Selector]]:
+        """By the name of each source in use, the labels and names that select these calls there."""
         return {source: self._list_selectors(source) for source in (*self.sources, *self.exact_sources)}
 
     @property

@@ -29,6 +29,8 @@ class _Refusal:
 
 @dataclass(slots=True)
 class _Slot:
+    """The token of one issuer, set of scopes and secret."""
+
     token_and_expiry: tuple[str, float] = field(default=("", 0), repr=False)
     lock: threading.Lock = field(default_factory=threading.Lock)
     refusals_by_url: dict[str, _Refusal] = field(default_factory=dict)
@@ -39,6 +41,7 @@ _slots_lock = threading.Lock()
 
 @lru_cache(maxsize=MAX_TOKENS)
 def _get_slot(issuer: Issuer, scopes: frozenset[str], secret_hash: bytes) -> _Slot:
+    """Return the same slot for the same arguments, which are only the key of the cache."""
     return _Slot()
 
 

@@ -52,6 +52,7 @@ def check_alerts(record: DesignRecord, evidence: Evidence, now: datetime) -> Ite
 
 
 def _check_route_words(record: DesignRecord, evidence: Evidence) -> Iterator[Promise]:
+    """Yield a failed promise for each route whose condition, in words, doesn't fit the alerts that it gets."""
     slug = evidence.release.integration.slug
     alerts = plan_alerts(record, slug).alerts
     for route in record.monitoring.alert_routes:
@@ -85,8 +86,10 @@ def _list_lost_alerts(evidence: Evidence) -> list[Alert]:
 
 
 def _is_wanted(alert: Alert, plan: Plan, evidence: Evidence) -> bool:
-    """Records have the alerts of the error budget and of synthetic checks without asking for them. These only count
-    while a route gets nothing, because its receiver then waits for some alert in vain.
+    """Whether it is a problem that this alert reaches nobody.
+
+    Records have the alerts of the error budget and of synthetic checks without asking for them. These only count while
+    a route gets nothing (`idle_routes`), because its receiver then waits for some alert in vain.
     """
     if alert.signal is SYNTHETIC_CHECK:
         return bool(plan.idle_routes and evidence.checks)
@@ -124,6 +127,7 @@ def check_rollback(record: DesignRecord, evidence: Evidence, now: datetime) -> I
 
 
 def _judge(kind: Kind, sentence: str, verdict: verdicts.Verdict, alert: AlertState, evidence: Evidence) -> Promise:
+    """Turn a verdict on an alert's way to its receivers, or to the registry, into a promise."""
     text, is_shared, step = verdict.reason.removesuffix("."), verdict.is_installation_wide, _link_alerts(evidence)
     set_up = Step("Set up alerts", build_path("alerts-set-up"))
     if verdict.state in (verdicts.State.NOT_LOADED, verdicts.State.OUTDATED):

@@ -37,9 +37,12 @@ class Condition:
     _: KW_ONLY
     environment_id: int | None
     subject: str = ""
+    """The contract or topic, if it is about only one."""
     since: datetime | None = None
     is_internal: bool = False
+    """Whether it is hidden from external users."""
     is_installation_wide: bool = False
+    """Whether it is about a connection that all records lack."""
 
     @property
     def is_broken(self) -> bool:
@@ -47,7 +50,7 @@ class Condition:
 
     @property
     def is_outage(self) -> bool:
-        """Whether the banner of its provider says it."""
+        """Whether it is about broken calls, which pages show as an outage of their provider."""
         return self.is_broken and self.kind == Kind.CALLS
 
     @property
@@ -60,6 +63,7 @@ class Condition:
 
     @property
     def mark(self) -> str:
+        """The name of the symbol that pages show for its level."""
         return MARKS[self.level]
 
 

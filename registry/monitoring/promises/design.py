@@ -32,6 +32,7 @@ def judge_design(evidence: Evidence) -> Iterator[Condition]:
 
 
 def _judge_difference(entry: Observation, evidence: Evidence) -> Condition | None:
+    """Return the condition for a difference, or None if consumers' messages have disproved it since."""
     period = " over up to a week of telemetry" if entry.kind in ("errors", "cut_off") else ""
     topic = next((topic for topic in evidence.record.topics if topic.name == entry.subject), None)
     if topic and (report := evidence.topics.get((topic.broker or "", entry.subject))):

@@ -58,10 +58,12 @@ class Evidence:
 
     release: Release
     uptake: board.Uptake = field(default_factory=board.Uptake)
+    """How many instances use the release, are behind it, have fallen silent and so on."""
     reported_at: datetime | None = None
     was_last_report_of_service: bool = False
     """False after a short script, and after a process that ended normally."""
     counted_contracts: set[str] = field(default_factory=set)
+    """The contracts for which an SDK has reported calls."""
     called_contracts: set[str] = field(default_factory=set)
     """Those of `counted_contracts` that a running instance of their consumer has called."""
     without_refusals: set[str] = field(default_factory=set)
@@ -71,9 +73,11 @@ class Evidence:
     """The names of the running instances that don't call a signed URL."""
     differences: list[Observation] = field(default_factory=list)
     achievement: history.Achievement | None = None
+    """The calls and failures of 30 days and the durations of about one, for the service levels."""
     readings: list[Reading] = field(default_factory=list)
     alerts: list[AlertState] = field(default_factory=list)
     unsigned_alerts: int = 0
+    """How many alerts Prometheus evaluates that the served versions don't have."""
     checks: dict[str, SyntheticCheck] = field(default_factory=dict)
     results: dict[str, effective_results.EffectiveResult] = field(default_factory=dict)
     files: list[FileHistory] = field(default_factory=list)
@@ -82,6 +86,7 @@ class Evidence:
     """The topics, keyed by the broker's slug and the topic's name."""
     sources: list[DeadLetterSource] = field(default_factory=list)
     consumption: list[Consumption] = field(default_factory=list)
+    """The messages that consumers have reported, by topic and group."""
     consumers: RunningConsumers = field(default_factory=RunningConsumers)
     unread_kinds: set[Kind] = field(default_factory=set)
     """The kinds whose evidence couldn't be loaded."""

@@ -25,6 +25,7 @@ def list_punctual_contracts(evidence: Evidence, now: datetime) -> list[str]:
 
 
 def _judge(history: FileHistory, evidence: Evidence) -> Promise:
+    """Judge a contract by its deciding run. If the timetable `skips_runs`, only a day's first file is checked."""
     terms, path = history.terms, f"{evidence.build_path('integration')}#deliveries"
     pointer = f"contracts[{terms.contract}].definition.deadline"
     timetable, last = terms.timetable, history.deciding_run

@@ -1,4 +1,7 @@
-"""The judges of what must show without a worker: calls, firing alerts and overrides."""
+"""The judges of what must show without a worker: calls, firing alerts and overrides.
+
+`path` is the page that a condition links to.
+"""
 
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,4 +1,7 @@
-"""Whether a consumer is stuck. Silence proves no progress, so only a consumer that reports trouble gets a row."""
+"""Whether a consumer is stuck. Silence proves no progress, so only a consumer that reports trouble gets a row.
+
+A postponement is a consumer's report that it has put a message off without using one of its tries.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator

@@ -39,6 +39,8 @@ class Kind(StrEnum):
 
 
 class Step(NamedTuple):
+    """A link to a page on which a person can act or see more."""
+
     label: str
     path: str
 
@@ -52,6 +54,7 @@ class Promise:
     """What was signed. Programs tell promises apart by it, so rows have a `name` that is free to change."""
     state: State
     evidence: str
+    """What was seen, in words."""
     step: Step
     """What closes the gap. If it holds: where the details are."""
     source: str = ""
@@ -65,8 +68,9 @@ class Promise:
     """The contract or topic, if it is about only one."""
     since: datetime | None = None
     is_broken: bool = False
+    """Whether its failure is urgent, and doesn't only need attention."""
     is_listed_elsewhere: bool = False
-    """Whether its cause is a problem of its own, such as an override."""
+    """Whether its cause, such as an override, is already listed as a problem, so that this one isn't listed too."""
     is_installation_wide: bool = False
     """Whether the gap is a connection that all records lack, so that lists say it once."""
     is_past: bool = False

@@ -1,4 +1,8 @@
-"""Whether the counted calls keep the signed availability, error rate and latency."""
+"""Whether the counted calls keep the signed availability, error rate and latency.
+
+Failing current readings decide first. Otherwise the `Achievement` does: the calls and failures of the last 30 days, and
+the durations of about the last day. In this file, `name` is a field of the service levels, and `level` its value.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -18,6 +22,7 @@ from registry.monitoring.promises.promise import Kind, Promise, State, Step
 from registry.telemetry.current import FEW_CALLS, SDK, Reading
 
 MAX_AGE = timedelta(minutes=10)
+"""An achievement whose last sample is older than this proves nothing."""
 NAMES = {"availability_percent": "Availability", "error_rate_percent": "Error rate", "latency_p99_ms": "Latency"}
 NO_REFUSALS = "A client doesn't count refusals"
 TITLES = {"latency": "Calls are slower than signed", "errors": "More calls have failed than signed"}
@@ -36,6 +41,7 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
             continue
         promise = partial(Promise, Kind.SERVICE_LEVEL, f"sla.{name}", sentence, name=NAMES[name])
         level = Decimal(getattr(sla, name))
+        # Failing calls are a problem of their own, so `is_listed_elsewhere` keeps this from being a second one.
         if reading := _find_failing_reading(name, level, evidence):
             yield promise(
                 State.FAILS, reading.sentence, charts, reading.source, reading.ends_at, is_listed_elsewhere=True
@@ -47,6 +53,7 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
             yield promise(
                 State.NOT_KNOWN, "Only calls are measured", Step("See the design", evidence.build_path("design"))
             )
+        # Instances report, but no calls were counted.
         elif evidence.uptake.total:
             yield promise(State.NOT_KNOWN, "No call in the last day", charts)
         else:
@@ -60,6 +67,7 @@ def check_service_levels(record: DesignRecord, evidence: Evidence, now: datetime
 def _judge_achievement(
     promise: Promise, name: str, level: Decimal, evidence: Evidence, achievement: Achievement, now: datetime
 ) -> Promise:
+    """Return the promise with its state. A level only holds if the counts lack no calls or failures."""
     state, text = _judge(name, level, evidence, achievement, now)
     kind = "latency" if name == "latency_p99_ms" else "errors"
     promise = replace(promise, state=state, evidence=text)
@@ -67,6 +75,7 @@ def _judge_achievement(
         return replace(
             promise,
             title=TITLES[kind],
+            # A difference that telemetry found is already a problem of its own.
             is_listed_elsewhere=any(entry.kind == kind for entry in evidence.differences),
             is_past=kind == "errors" and not do_calls_fail_now(evidence),
         )
@@ -92,7 +101,10 @@ def do_calls_fail_now(evidence: Evidence) -> bool:
 
 
 def _find_failing_reading(name: str, level: Decimal, evidence: Evidence) -> Reading | None:
-    """An outage breaks a level at once. Otherwise only the error rate is judged by the current five minutes."""
+    """Return a current reading that breaks the level, if there is one.
+
+    An outage breaks it at once. Otherwise only the error rate is judged by the current five minutes.
+    """
     if name == "latency_p99_ms":
         return None
     allowed_percent = float(100 - level if name == "availability_percent" else level)

@@ -19,6 +19,7 @@ PARTS = {"timeouts": "timeouts", "retry": "retries", "circuit_breaker": "breaker
 
 
 def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> Iterator[Promise]:
+    """Yield at most one promise, for all settings together. The first branch that applies decides."""
     release, counts = evidence.release, evidence.uptake.counts
     served = release.settings["contracts"]
     names = [name for part, name in PARTS.items() if any(contract.get(part) for contract in served.values())]
@@ -42,6 +43,7 @@ def check_settings(record: DesignRecord, evidence: Evidence, now: datetime) -> I
     instances = format_count(running, "instance")
     drift = next((difference for difference in evidence.differences if difference.kind in ("timeout", "load")), None)
     consumed_names = {consumption.topic for consumption in evidence.consumption}
+    # A contract states retries for these topics, but consumers only apply those of the topic.
     doubtful_topics = {topic.name or "" for topic in record.topics if find_contract_with_retries(record, topic)}
     if wrong:
         yield reported(State.FAILS, f"Other settings in {wrong:,} of {instances}")

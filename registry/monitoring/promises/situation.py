@@ -66,7 +66,11 @@ def select_situation(environment: str = "") -> dict[str, Sql]:
 
 
 class Situation:
-    """Judges a row from `select_situation`. `fresh` replaces the stored conditions of environments, by their IDs."""
+    """Judges a row from `select_situation`. `fresh` replaces the stored conditions of environments, by their IDs.
+
+    A stored condition is overdue if the worker should have judged its environment again by now. Its problems then count
+    as not known.
+    """
 
     def __init__(self, row: Any, fresh: dict[int, list[Condition]] | None = None) -> None:
         fresh = fresh or {}
@@ -122,7 +126,7 @@ class Situation:
         return condition
 
     def _add(self, condition: Condition) -> None:
-        """Leave out what failing calls already say."""
+        """Add a condition, unless it is a symptom of failing calls that are already listed."""
         if condition.kind == Kind.SYMPTOM:
             place = Kind.CALLS, condition.environment_id, condition.subject
             for other in self.conditions:
@@ -131,7 +135,10 @@ class Situation:
         self.conditions.append(condition)
 
     def _add_alert(self, alert: Alert) -> None:
-        """An alert about a listed problem is no second one. It makes waiting dead letters as urgent as it is."""
+        """Add a firing alert, or only note it on the listed problem that it is about.
+
+        It makes waiting dead letters as urgent as it is.
+        """
         firing = live.judge_alert(alert, self.readings, self._build_path("integration-alerts", alert.environment_id))
         for index, cause in enumerate(self.conditions):
             is_related = alert.environment_id in (None, cause.environment_id) and cause.level < Level.NOT_KNOWN

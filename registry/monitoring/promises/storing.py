@@ -1,4 +1,7 @@
-"""Stores the judges' answers. What has changed is judged at once, and everything else in turns."""
+"""Stores the judges' answers. What has changed is judged at once, and everything else in turns.
+
+A place is an integration in one environment. Its fingerprint is a hash of the stored facts that change most often.
+"""
 
 import logging
 import time
@@ -22,6 +25,7 @@ from registry.monitoring.promises.promise import Kind
 logger = logging.getLogger(__name__)
 BATCH = 200
 IN_TURN = 200
+"""How many unchanged places one run judges again, the least recently judged first."""
 BUDGET_S = 15
 _PLACES = """
     WITH live AS (SELECT DISTINCT integration_id, environment_id FROM registry_liveperiod WHERE ended_at IS NULL),
@@ -59,7 +63,10 @@ _PLACES = """
 
 
 def refresh() -> None:
-    """Safe to run twice at once: an answer from older evidence has the older fingerprint, and is judged again."""
+    """Judge the places that are due and some of the others, and store their conditions.
+
+    Safe to run twice at once: an answer from older evidence has the older fingerprint, and is judged again.
+    """
     now, ends_s = timezone.now(), time.monotonic() + BUDGET_S
     served = LivePeriod.objects.now().filter(integration=OuterRef("integration"), environment=OuterRef("environment"))
     StoredCondition.objects.exclude(Exists(served)).delete()
@@ -118,6 +125,7 @@ def _ask_judges(evidence: Evidence, now: datetime) -> list[Condition]:
 
 
 def _find_due_time(evidence: Evidence, now: datetime) -> datetime | None:
+    """Return the next time at which an answer can change without new evidence."""
     times = [evidence.release.released_at + GRACE_PERIOD]
     times += [history.next_run.due_at for history in evidence.files if history.next_run]
     return min((moment for moment in times if moment >= now), default=None)

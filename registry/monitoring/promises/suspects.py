@@ -14,6 +14,7 @@ from registry.monitoring.server_readings import QUEUE_READING_LASTS
 from registry.telemetry.current import WINDOW_S
 
 MAX_STORED = 1_000
+# A `level` is 0 for broken, 1 for attention and 2 for not known. `own` has the places that the teams own.
 _SUSPECTS = f"""
     WITH own AS (SELECT DISTINCT integration_id, environment_id FROM {OWNERS} WHERE team_slug = ANY(%(teams)s)),
     problem AS NOT MATERIALIZED (

@@ -71,7 +71,7 @@ def judge_check(check: SyntheticCheck, now: datetime) -> tuple[State, str]:
 
 
 def name_check_problem(check: SyntheticCheck, now: datetime) -> str:
-    """Empty if it has none. A failure doesn't end because the next run is missed."""
+    """Return the title of the check's problem, or "". A failure doesn't end because the next run is missed."""
     if check.is_paused or check.outcome != SyntheticCheck.Outcome.FAILED:
         return ""
     verb = "fails" if check.has_run_lately(now) else "failed, and hasn't run since"

@@ -90,7 +90,10 @@ def _has_answered_since(report: ObservedTopic, evidence: Evidence) -> bool:
 
 
 def _is_exchange(topic: Topic, evidence: Evidence) -> bool:
-    """A design doesn't say so, but a source that sends there does. Its topic may end with a routing key."""
+    """Whether the topic is an exchange of an AMQP broker.
+
+    A design doesn't say so, but a source that sends there does. Its topic may end with a routing key.
+    """
     for source in evidence.sources:
         is_same_topic = (source.broker.slug, source.topic.partition(":")[0]) == (topic.broker, topic.name)
         if is_same_topic and source.topic_kind == EXCHANGE:
@@ -135,7 +138,10 @@ def list_shared_queues(evidence: Evidence) -> list[QueueState]:
 
 
 def _is_source_of(source: DeadLetterSource, topic: Topic, evidence: Evidence) -> bool:
-    """The topic's source may still read the queue of an older version, so only the queue's name counts."""
+    """Whether the source reads the topic's dead-letter queue.
+
+    The topic's source may still read the queue of an older version, so only the queue's name counts.
+    """
     is_own = source.integration_id == evidence.release.integration_id
     return source.place == topic.dead_letter and (is_own or source.broker.slug == topic.broker)
 

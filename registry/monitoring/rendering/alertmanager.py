@@ -65,15 +65,21 @@ class Configuration:
 
 @dataclass(frozen=True, slots=True)
 class _OutageRoute:
+    """One integration's route for the alerts of an outage, to one receiver."""
+
     slug: str
     route: dict[str, Any]
     siblings: list[dict[str, Any]]
+    """The integration's list of routes, from which `route` is removed if it is shared."""
     covered: list[Alert]
+    """The alerts that the route is meant for."""
     alerts: list[Alert]
     """All alerts of the integration that can arrive at a shared route."""
     has_list: bool
+    """Whether the record lists the receiver's alerts one by one. Others are then kept out by child routes."""
 
     def can_share(self, matched: set[tuple[str, str]]) -> bool:
+        """Whether a shared route for these pairs of metric and severity would deliver none of its other alerts."""
         return self.has_list or matched.isdisjoint(_collect_pairs(self.alerts) - _collect_pairs(self.covered))
 
 
@@ -100,7 +106,10 @@ def _list_exclusions(
 
 
 class SharedOutages:
-    """Alertmanager only groups within a route. Callers of one provider that notify the same people need to share it."""
+    """Merges the routes of several integrations, so that one outage notifies a receiver once.
+
+    Alertmanager only groups within a route. Callers of one provider that notify the same people need to share it.
+    """
 
     def __init__(self) -> None:
         self.by_audience: dict[tuple[str, str], list[_OutageRoute]] = defaultdict(list)
@@ -150,7 +159,10 @@ class SharedOutages:
 
 
 def _match_own_alerts(names: set[str]) -> list[str]:
-    """Other people's alerts have a label `integration` too. A route that matched them would take them from the root."""
+    """Return matchers for the alerts that the registry's rules raise.
+
+    Other people's alerts have a label `integration` too. A route that matched them would take them from the root.
+    """
     return [_match_one_of("alertname", ALWAYS_MATCHED | names), 'metric=~".+"']
 
 

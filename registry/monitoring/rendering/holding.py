@@ -15,13 +15,19 @@ AFTER_RETURN = "3m"
 
 
 def build_registry_down(subject: Subject) -> str:
-    """The series renews itself, so it lasts as long as the outage. It never begins if the registry wasn't scraped."""
+    """Return the expression of a series that exists while the registry is down.
+
+    The series renews itself, so it lasts as long as the outage. It never begins if the registry wasn't scraped.
+    """
     was_scraped = f"last_over_time({REGISTRY_UP}[10m]) or {REGISTRY_DOWN}{subject.selector}"
     return f"absent({REGISTRY_UP} == 1) and on () ({was_scraped})"
 
 
 def hold_while_down(variant: Variant, alert: Alert, expression: str) -> str:
-    """A held alert has the value -1, so that its text can leave the figure out."""
+    """Return the expression, extended so that a firing alert goes on while the registry is down.
+
+    A held alert has the value -1, so that its text can leave the figure out.
+    """
     subject = variant.subject
     if alert.signal in (CUSTOM, MISSING_DATA):
         return expression

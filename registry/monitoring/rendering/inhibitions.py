@@ -10,6 +10,8 @@ Labels = Mapping[str, str]
 
 
 class Inhibition(NamedTuple):
+    """A firing alert that matches `source` mutes those that match `target`, if their labels in `equal` agree."""
+
     source: list[Matcher]
     target: list[Matcher]
     equal: list[str]

@@ -44,6 +44,7 @@ def _yield_to_faster_budgets(subject: Subject, plan: Plan, alert: Alert, express
 
 
 def yields_to_breaker(plan: Plan, alert: Alert) -> bool:
+    """Whether the alert gives way to that of an open breaker, because it would only repeat it."""
     if alert.metric == BUDGET or alert.signal not in SYMPTOMS or alert.condition != "above":
         return False
     breakers = _list_breakers(plan)

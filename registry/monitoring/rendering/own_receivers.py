@@ -8,11 +8,15 @@ from .routing_tree import LoadedRoute, Matcher, group_by_parent, is_matched
 Candidates = Mapping[str, Collection[str]]
 """The values that each label of an alert can have."""
 _FREE_LABELS = ("integration", "metric", "contract")
+"""The labels that can have any value."""
 _SIGNED_PREFIXES = ("pagerduty: ", "slack: ", "email: ", "webhook: ")
 
 
 def is_own(route: LoadedRoute) -> bool:
-    """The root gets none of the alerts, because the registry's route has matched them."""
+    """Whether the route leads to a receiver that the company wrote itself. The root doesn't count.
+
+    The root gets none of the alerts, because the registry's route has matched them.
+    """
     is_generated = route.receiver == REGISTRY or any(prefix in route.receiver for prefix in _SIGNED_PREFIXES)
     return bool(route.path) and route.has_destination and not is_generated
 
@@ -37,6 +41,7 @@ def find_own_receivers(routes: Iterable[LoadedRoute], candidates: Candidates) ->
 
 
 def _list_outcomes(matcher: Matcher, candidates: Candidates) -> set[bool]:
+    """Return what the matcher can answer for the registry's alerts: True, False or both."""
     label, _, text = matcher
     if label not in _FREE_LABELS:
         return {is_matched([matcher], {label: candidate}) for candidate in candidates.get(label) or [""]}

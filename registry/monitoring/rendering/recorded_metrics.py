@@ -24,7 +24,10 @@ def list_recorded_metrics(subject: Subject) -> Iterator[tuple[str, str]]:
 
 
 def _build_missing_data(subject: Subject) -> str:
-    """Each environment that serves a version is named, because nothing can be read from a series that is absent."""
+    """Return an expression that is 1 for each paging environment without reports or telemetry, and else 0.
+
+    Each environment that serves a version is named, because nothing can be read from a series that is absent.
+    """
     serving = {served.environment for served in subject.served}
     queries = []
     for environment in subject.environments:
@@ -63,6 +66,7 @@ def build_recent_failures(subject: Subject) -> str:
 def list_error_ratios(subject: Subject) -> Iterator[tuple[str, str]]:
     """Yield the metrics that the alerts of the error budget compare."""
     allowed = compute_allowed_share(subject.record.sla)
+    # A burn rate has no alert if more than all calls would have to fail for it.
     pairs = (windows for factor, *windows, _ in BURN_RATES if allowed and factor * allowed < 1)
     for window in dict.fromkeys(window for pair in pairs for window in pair):
         by = "by (integration, environment)"

@@ -29,6 +29,7 @@ class LoadedRoute(NamedTuple):
     matchers: list[Matcher]
     receiver: str
     has_destination: bool
+    """Whether its receiver notifies anybody."""
     continues: bool
     has_quiet_hours: bool
 

@@ -32,6 +32,7 @@ def list_copies(subject: Subject, alert: Alert) -> Iterator[tuple[str, str]]:
 
 
 def build_breach(subject: Subject, alert: Alert) -> str:
+    """Return an expression for the contracts whose calls since the closing are enough, and above the threshold."""
     if alert.is_about_failures:
         minimum = f"{_build_growth(subject, FAILURES)} >= {MIN_FAILURES}"
     else:
