@@ -82,11 +82,13 @@ class InstanceStatus:
     since: datetime | None
     """For an outdated instance: since when there is a newer release."""
     is_late: bool
+    """Whether it is still behind after the grace period."""
     ignored_settings: list[str]
     """The served settings that its client doesn't know."""
 
     @property
     def has_ended(self) -> bool:
+        """Whether its process ended normally, and nothing was wrong with its settings."""
         return features.LAST_REPORT in self.report.instance.features and self.state in ("on", "behind", "silent")
 
     @property

@@ -53,7 +53,7 @@ def end_outages(integration: Integration) -> None:
 
 
 def follow(check: SyntheticCheck, target_hash: str) -> None:
-    """Pause a locked check that has no target, and make one with a new target due."""
+    """Update a locked check to a result of `hash_target`: pause it if that is empty, and make it due if it is new."""
     if (check.target_hash, check.is_paused) == (target_hash, not target_hash):
         return
     now = timezone.now()

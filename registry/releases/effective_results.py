@@ -171,6 +171,7 @@ def _add_missing_hashes(rows: Sequence[ScenarioResult]) -> None:
 
 
 def _choose_all(version: Version, histories: dict[str, list[ScenarioResult]]) -> dict[str, EffectiveResult]:
+    """Return the result that counts for each title. `histories` has the results by title, the oldest version first."""
     results = {}
     expired_before = timezone.now() - RETENTION
     for title, tested_hash in hash_tests(version).items():

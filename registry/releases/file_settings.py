@@ -21,7 +21,10 @@ def remove_override(settings: dict[str, Any]) -> dict[str, Any]:
 
 
 def _compile_version(settings: dict[str, Any]) -> Any:
-    """A very large release has no room for what applies after its override."""
+    """Compile the signed settings again from the release's version.
+
+    A very large release has no room for what applies after its override.
+    """
     revisions = Revision.objects.filter(integration__slug=settings["integration"])
     revision = revisions.filter(content_hash=settings["content_hash"]).latest("number")
     return json.loads(to_canonical_bytes(compile_settings(revision.record, settings["environment"])))

@@ -66,6 +66,7 @@ class Forecast:
         return compute_digest({"plans": sorted(plan.digest for plan in self.plans if _is_on_approval(plan))})
 
     def require_as_seen(self, seen_forecast: str | None, *, is_last: bool) -> None:
+        """Raise StalePlan unless the signer saw this `digest`. The last signer must also confirm dropped contracts."""
         if seen_forecast == "" and self.summary:
             raise StalePlan(
                 "The page didn't show how approval affects each environment.", "Check the effects, and sign again."
@@ -96,6 +97,7 @@ def forecast_approvals(changes: Sequence[tuple[Integration, DesignRecord]]) -> l
 
 
 def _is_on_approval(plan: Plan) -> bool:
+    """Whether the environment gets a version as soon as it is approved."""
     return plan.environment.release_policy == Environment.ReleasePolicy.AT_ONCE
 
 

@@ -1,5 +1,7 @@
 """Temporary overrides: started for a limited time, extended, ended manually or automatically, and reviewed afterwards
 by another user.
+
+An extension is a new override that takes over. An override and its extensions are a chain, and share a `chain_key`.
 """
 
 from collections.abc import Mapping

@@ -49,7 +49,10 @@ def start(
     seen_plan: str | None = None,
     confirmed_contracts: Collection[str] = (),
 ) -> Rollout:
-    """Serve an approved version to a share of the instances. All other clients keep the version in force."""
+    """Serve an approved version to a share of the instances. All other clients keep the version in force.
+
+    `seen_release` and `seen_plan` say what the caller has read. `confirmed_contracts` may be dropped although in use.
+    """
     permissions.require_releaser(by)
     reason = _validate_options(options, reason)
     integration, revision = locks.lock_revision(revision.pk)

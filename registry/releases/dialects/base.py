@@ -120,6 +120,7 @@ class Contract:
     settings: Mapping[str, Any]
     losses: list[Loss] = field(default_factory=list)
     handled: set[str] = field(default_factory=set)
+    """The paths that the dialect has dealt with. `finish` reports the other stated ones as losses."""
     operations: dict[str, Contract] = field(default_factory=dict)
     """The operations that the dialect has written, by name."""
     shadowed: list[Contract] = field(default_factory=list)
@@ -154,7 +155,10 @@ class Contract:
         return self.peek(path)
 
     def lose(self, path: str, instead: str, severity: Severity = Severity.WARNING, *, designed: str = "") -> None:
-        """Record a loss for a value that the dialect cannot express exactly. Missing values cause no loss."""
+        """Record a loss for a value that the dialect cannot express exactly. Missing values cause no loss.
+
+        `instead` says what the library does. `designed` replaces the usual description of the stated value.
+        """
         self.handled.add(path)
         value = self.peek(path)
         if value is None or value == []:

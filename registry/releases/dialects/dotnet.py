@@ -144,6 +144,7 @@ def _build_breaker(contract: Contract, attempt: int) -> dict[str, Any]:
                 f"{LIBRARY} refuses less than twice an attempt: the file contains {format_seconds(-(-attempt // 500))}."
             )
             contract.lose("circuit_breaker.window_seconds", instead, Severity.ERROR)
+        # This is twice the attempt, rounded up to whole seconds.
         sampling = -(-attempt // 500) * 1_000
     window_seconds = (sampling or DEFAULT_SAMPLING_MS) // 1_000
     contract.note_default(

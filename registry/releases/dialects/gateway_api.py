@@ -54,7 +54,10 @@ def _fit_routes(contract: Contract) -> list[Route]:
 
 
 def _list_routes(contract: Contract, max_operations: int) -> list[Route]:
-    """A gateway may prefer a prefix to a regular expression, so none is relied on to prevent a repeat."""
+    """Return the routes for at most so many operations.
+
+    A gateway may prefer a prefix to a regular expression, so none is relied on to prevent a repeat.
+    """
     return list_routes(contract, has_regex=lambda path: False, max_operations=max_operations)
 
 

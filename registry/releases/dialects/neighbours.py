@@ -14,7 +14,7 @@ MAX_NAMED_COLLISIONS = 5
 
 
 def build_unique_name(integration: str, contract: str) -> str:
-    """A name that would be too long or ambiguous ends in a hash."""
+    """Return a name with the integration and the contract. One that would be too long or ambiguous ends in a hash."""
     name = f"{integration}{NAME_SEPARATOR}{contract}"
     if len(name) <= MAX_NAME_LENGTH and name.count(NAME_SEPARATOR) == 1:
         return name

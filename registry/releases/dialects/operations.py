@@ -49,7 +49,10 @@ def is_plain(path: str) -> bool:
 def take_operations(
     contract: Contract, can_match: Callable[[str], bool] = is_plain, *, max_count: int | None = None
 ) -> list[Operation]:
-    """Return the operations whose paths a dialect can match, in order, and record a loss for each other one."""
+    """Return the operations whose paths a dialect can match, in order, and record a loss for each other one.
+
+    This also lowers the contract's retries to what the unmatched operations allow.
+    """
     contract.handled.add("operations")
     operations: list[Operation] = []
     unmatched = []
@@ -75,6 +78,7 @@ def take_named_operations(contract: Contract) -> list[Operation]:
     for operation in operations:
         if operation.contract.peek("retry.max_retries") and read_operation_repeats(contract, operation.settings).never:
             stop_retries(operation.contract, "Not marked as idempotent")
+    # A name with an underscore is a further path of an operation. See `_name_operations`.
     contract.operations = {name: own for name, own in contract.operations.items() if "_" not in name}
     return [operation for operation in operations if "_" not in operation.contract.name]
 

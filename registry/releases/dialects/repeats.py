@@ -20,6 +20,8 @@ _PLAIN_HEADER = re.compile(r"[A-Za-z0-9_-]+")
 
 
 class Permission(IntEnum):
+    """Whether a call may be repeated. `WITH_KEY` means only if it has the idempotency header."""
+
     NEVER = 0
     WITH_KEY = 1
     ALWAYS = 2
@@ -164,6 +166,7 @@ def take_repeats(contract: Contract) -> Repeats:
 
 
 def note_repeats(contract: Contract, designed: Repeats, written: Repeats, reason: str) -> None:
+    """Record as losses how what the file repeats (`written`) falls short of what the SDKs repeat (`designed`)."""
     if lost_methods := [method for method in written.never if method not in designed.never]:
         contract.assume("idempotent", f"Can't tell the calls apart, so it retries no {_join(lost_methods)}.", reason)
     elif written.never:
@@ -188,13 +191,17 @@ def stop_unsafe_retries(contract: Contract, retried_methods: Iterable[str]) -> N
 
 
 def leave_out_retries(contract: Contract) -> None:
-    """For a program that would repeat every request alike. No HTTP contract allows that for a POST without a key."""
+    """Remove the contract's retries, and record the loss.
+
+    For a program that would repeat every request alike. No HTTP contract allows that for a POST without a key.
+    """
     if contract.peek("retry.max_retries") != 0:
         stop_retries(contract, describe_prohibition(contract))
     contract.take_retries()
 
 
 def stop_retries(contract: Contract, reason: str) -> None:
+    """Remove the retries from the contract's settings, and record that as a loss."""
     instead = "Makes no retries, because it could repeat a call that isn't safe to repeat."
     contract.lose("retry.max_retries", instead, designed=reason)
     contract.settings = contract.copy_without_retries().settings
@@ -241,7 +248,7 @@ def split_policy(contract: Contract, repeats: Repeats, reason: str) -> dict[str,
 
 
 def name_repeatable(contract: Contract) -> str:
-    """No contract's name has an underscore."""
+    """Return the name of the second policy, which has the retries. No contract's name has an underscore."""
     return f"{contract.name}_repeatable"
 
 

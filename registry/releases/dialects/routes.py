@@ -58,6 +58,7 @@ def list_routes(
     operations = take_operations(contract, can_match, max_count=max_operations)
     recognized = [operation for operation in operations if not operation.is_forbidden or has_regex(operation.path)]
     recognized_settings = [operation.settings for operation in recognized]
+    # Calls of these operations can reach other routes, which must not repeat them more than they allow.
     strays = [settings for settings in contract.peek("operations") or () if settings not in recognized_settings]
     routes: list[Route] = []
     for operation in operations:
@@ -84,6 +85,7 @@ def _may_catch(operation: Operation, other: Mapping[str, Any], contract: Contrac
 def _split_by_repeats(
     parent: Contract, operation: Operation | None, designed: Repeats, written: Repeats
 ) -> list[Route]:
+    """Return the routes for the calls that are always repeated, for those with a key, and for the rest."""
     contract = operation.contract if operation else parent
     methods = [operation.method] if operation and operation.method else []
     if contract.is_retried() and not written.always and not written.with_key:

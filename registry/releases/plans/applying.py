@@ -45,7 +45,10 @@ def require_applicable(
     seen_plan: str | None = None,
     confirmed_contracts: Collection[str] = (),
 ) -> None:
-    """`seen_release` is the number of the release that a program saw in force, or 0 for none."""
+    """Raise an error if the plan has an objection, or isn't what the caller saw and confirmed.
+
+    `seen_release` is the number of the release that a program saw in force, or 0 for none.
+    """
     number = plan.before.release_number
     if seen_release not in (None, number):
         raise Conflict(
@@ -176,7 +179,10 @@ def _write_release(plan: Plan, counter: ReleaseCounter, by: Person) -> Release:
 
 
 def _build_temporary_parts(plan: Plan) -> dict[str, Any]:
-    """An override carries what applies after it, for instances that are cut off when it ends."""
+    """Return the part of a release's body that describes its override or rollout, if it has one.
+
+    An override carries what applies after it, for instances that are cut off when it ends.
+    """
     after, canaries = plan.after, plan.step.canaries
     if after.override and after.patch:
         contracts = {name: plan.designed_settings["contracts"][name] for name in after.patch["contracts"]}

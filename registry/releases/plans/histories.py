@@ -37,6 +37,7 @@ class LastRelease(NamedTuple):
 class History:
     last: LastRelease
     ever_served: dict[int, int]
+    """By the key of each version, the number of its last release."""
     withdrawals: dict[int, tuple[datetime, str]] = field(default_factory=dict)
     """When and why an older version replaced each version. One that came back and stayed is left out."""
 

@@ -72,6 +72,7 @@ class Plan:
     lost_contracts: dict[str, list[str]] = field(default_factory=dict)
     """The instances that use each contract that the version drops."""
     excluded_instances: list[str] = field(default_factory=list)
+    """The running instances whose system the version removes."""
     schedule_obstacle: str = ""
     """Why the scheduled release that is pending after this step would be refused at the moment."""
     when_due: Plan | None = None
@@ -150,7 +151,7 @@ class Plan:
 
     @property
     def rollbacks_to_confirm(self) -> list[UndoneRollback]:
-        """Whoever began a rollout has confirmed its version."""
+        """The undone rollbacks that need a confirmation. Whoever began a rollout has given that already."""
         return [] if self.step.action == Action.COMPLETE_ROLLOUT else self.undone_rollbacks
 
     @property
@@ -188,6 +189,7 @@ class Plan:
 
 
 def build_overlay(current: EnvironmentState) -> OverriddenRecord:
+    """Return the served record with the values of its override, if it has one."""
     record = current.revision.record if current.revision else DesignRecord()
     return apply_patch(record, current.environment.slug, current.patch) if current.patch else OverriddenRecord(record)
 
@@ -197,12 +199,18 @@ def compute_digest(effect: dict[str, Any]) -> str:
 
 
 def to_confirmed(digest: str | None) -> str:
-    """A program that names a plan has read it, which is its confirmation. One that names none confirms nothing."""
+    """Return the digest that a program sent, marked as confirmed.
+
+    A program that names a plan has read it, which is its confirmation. One that names none confirms nothing.
+    """
     return digest + CONFIRMED if digest else ""
 
 
 def require_as_seen(seen_plan: str | None, digest: str, *, lost_contracts: Sequence[str]) -> None:
-    """`seen_plan` is what a request sent, or None outside a request. `lost_contracts` need its confirmation."""
+    """Raise StalePlan if the caller saw another plan, or hasn't confirmed the dropped contracts.
+
+    `seen_plan` is what a request sent, or None outside a request. `lost_contracts` need its confirmation.
+    """
     if seen_plan is None:
         return
     if seen_plan and seen_plan.removesuffix(CONFIRMED) != digest:

@@ -16,6 +16,7 @@ from registry.support.errors import Conflict, Invalid
 from registry.support.validation import MAX_REMARK_LENGTH
 
 DOUBLE_CLICK = timedelta(minutes=1)
+"""An override that would last less than this longer is taken for a repeated request."""
 
 
 def plan_release(state: State, step: Step, now: datetime) -> Plan:
@@ -73,6 +74,7 @@ def plan_retirement(state: State) -> list[Ending]:
 
 
 def _find_remnants(plan: Plan) -> None:
+    """Add the remnants of the step's new rollbacks to the plan, except for those that it ends anyway."""
     accounted: set[tuple[str, Environment]] = {(ending.kind, ending.work.environment) for ending in plan.iter_endings()}
     for rollback in plan.after.rollbacks[len(plan.before.rollbacks) :]:
         for holder in plan.state.environments.values():
@@ -133,6 +135,7 @@ def _list_new_rollbacks(plan: Plan, revision: Revision) -> list[Rollback]:
 
 
 def _fit_override(plan: Plan, revision: Revision) -> None:
+    """Keep the part of the running override that fits the new version, and end the rest."""
     override, patch = plan.after.override, plan.after.patch
     if override is None or patch is None:
         return
@@ -270,6 +273,7 @@ def _check_schedule(plan: Plan, environment: Environment) -> None:
 
 
 def _pass_rollback_on(plan: Plan) -> None:
+    """Stop the rollouts and schedules of the next environments that would bring back what is rolled back here."""
     for following in plan.state.list_next(plan.environment):
         rollout = following.rollout
         undone = rollout and risks.list_undone_rollbacks([plan.after], rollout.revision, after=rollout.started_at)

@@ -16,8 +16,10 @@ RemnantKind = Literal["served", "rollout", "schedule"]
 class Remnant:
     kind: RemnantKind
     holder: EnvironmentState
+    """The environment that still has the version or its values."""
     revision: Revision
     repeated: list[SettingChange]
+    """The rolled-back values that it has. Empty if it has the withdrawn version itself."""
     origin: EnvironmentState
     """The environment of the rollback."""
     rollback: Rollback

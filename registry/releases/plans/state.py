@@ -42,10 +42,12 @@ class EnvironmentState:
     rollout: Rollout | None = None
     schedule: ScheduledRelease | None = None
     may_scheduler_release: bool = True
+    """Whether the person who made the schedule still has the right to release."""
     ever_served: Mapping[int, int] = field(default_factory=dict)
     """By the key of each version, the number of its last release."""
     rollbacks: tuple[Rollback, ...] = ()
     callers: tuple[Caller, ...] = ()
+    """Only loaded if the step or the schedule drops a contract or a system."""
     absorbed_overrides: tuple[Override, ...] = ()
     """The overrides that a new version ended, perhaps by adopting their values. Only loaded for a step to an older
     version.
