@@ -12,7 +12,10 @@ from .overrides import OverriddenRecord, Patch, apply_patch, narrow_to_environme
 
 
 def raise_with_read_timeouts(served: DesignRecord, environment: str, patch: Patch) -> dict[str, Any]:
-    """Return the patch with each attempt timeout that equals a read timeout which it raises. Raises InvalidRecord."""
+    """Return the patch, with the attempt timeout raised too wherever it equalled a read timeout that rises.
+
+    Raises InvalidRecord.
+    """
     require_known_keys(served, patch)
     old_record = narrow_to_environment(served, environment)
     new_record = apply_patch(served, environment, patch).record

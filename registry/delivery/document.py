@@ -87,6 +87,7 @@ def extract_served_part(
 
 
 def _extract_contract(contract: Contract, other: Contract, environment: str) -> Contract:
+    """Return the served part of a contract. `other` is the same contract in the record that it is compared with."""
     definition = _extract_connection(contract)
     if contract.protocol == "graphql" and (list_graphql_policies(contract) or list_graphql_policies(other)):
         definition = Definition(graphql=contract.definition.graphql)
@@ -168,7 +169,7 @@ def _compile_graphql(contract: Contract, common: Policy) -> dict[str, Any]:
 
 
 def _compile_streams(contract: Contract) -> dict[str, Any]:
-    """An empty list says that there are none."""
+    """Return the key `streams`, unless they aren't known. An empty list says that there are none."""
     streams = list_streams(contract)
     return {} if streams is None else {"streams": streams}
 

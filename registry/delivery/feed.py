@@ -1,4 +1,7 @@
-"""Polls PostgreSQL and passes on changes in order. Runs in its own thread, so that requests never wait for it."""
+"""Polls PostgreSQL and passes on changes in order. Runs in its own thread, so that requests never wait for it.
+
+Marks are the latest numbers of the releases and tokens. An epoch rises when the database is restored from a backup.
+"""
 
 import logging
 import random
@@ -25,7 +28,9 @@ RELOAD_EVERY_S = 300.0
 """How often everything is read again, in seconds. Catches changes without a new number, such as a renamed integration.
 """
 NOTE_EVERY_S = 60.0
+"""How often the use of tokens is recorded."""
 CONFIRM_EVERY_S = 10.0
+"""How often the saved file is marked as still current."""
 LIMITS: Any = {"options": "-c statement_timeout=10000"}
 CONNECTION_TIMEOUTS = {
     "connect_timeout": 3,

@@ -23,7 +23,10 @@ def list_graphql_policies(contract: Contract) -> list[tuple[Operation, Operation
 
 
 def compile_match(contract: Contract, operation: Operation) -> dict[str, str | None]:
-    """A name that the source doesn't have may be that of a root field, or that of a query."""
+    """Return the type and the names by which clients recognize the operation.
+
+    A name that the source doesn't have may be that of a root field, or that of a query.
+    """
     root_fields, pasted = _read_names(contract.definition.graphql or "")
     key = (operation.graphql_type, operation.operation_id)
     return {
@@ -35,6 +38,7 @@ def compile_match(contract: Contract, operation: Operation) -> dict[str, str | N
 
 @lru_cache(maxsize=64)
 def _read_names(source: str) -> tuple[_Names, _Names]:
+    """Return the root fields of a schema, and the named operations that were pasted into the source."""
     try:
         document = graphql.parse_document(source)
     except ParseError:

@@ -1,4 +1,8 @@
-"""What reports add to the calls of one contract. Pure functions."""
+"""What reports add to the calls of one contract. Pure functions.
+
+Whole calls are timed to the end of the response's body, which not all SDKs report. A process is fresh (`is_fresh`) if
+it started so recently that its totals can't have been counted and deleted before.
+"""
 
 import math
 from collections.abc import Mapping
@@ -20,8 +24,10 @@ class Addition(NamedTuple):
 
     growth: Growth
     whole_growth: list[int]
+    """What it adds to `_WHOLE_COUNTS`, and then to the buckets of successes and of failures."""
     whole_calls: WholeCalls | None
     elapsed_s: float
+    """The time since the previous report of its process, or since its start."""
     refused: int | None
     not_found: int | None
     declined: int | None
@@ -37,11 +43,15 @@ class Addition(NamedTuple):
 
     @property
     def slowest_success_ms(self) -> int:
-        """A process reports its slowest call ever, which may be weeks old. The buckets limit that to the new calls."""
+        """An upper bound on the duration of its new successful calls, or 0.
+
+        A process reports its slowest call ever, which may be weeks old. The buckets limit that to the new calls.
+        """
         successes = self.whole_growth[_SUCCESSES]
         if self.whole_calls is None or not any(successes):
             return 0
         index = max(index for index, calls in enumerate(successes) if calls)
+        # These are the limits of the slowest bucket in use. The last bucket has no upper one, so `high` is 0.
         low, high = (0, *LATENCY_BUCKETS_MS, 0)[index : index + 2]
         reported_ms = self.whole_calls.slowest_success_ms
         return reported_ms if low <= reported_ms <= (high or reported_ms) else high
@@ -101,6 +111,7 @@ def _note_timeouts(totals: dict[str, Any], addition: Addition, now_s: int) -> No
     if failures:
         totals.pop("own_timeout_hit_s", None)
         totals.pop("timed_out", None)
+    # The timeout in the service's own code ended at least half of the failed calls.
     if own_timeouts and 2 * own_timeouts >= failures:
         totals["own_timeout_hit_s"] = now_s
     used_buckets = [index for index, calls in enumerate(addition.whole_growth[_SUCCESSES.stop :]) if calls]

@@ -1,4 +1,7 @@
-"""Adds the messages in reports to those of the current hour, and notes which consumers put messages off."""
+"""Adds the messages in reports to those of the current hour, and notes which consumers put messages off.
+
+A postponement counts how often a consumer put a message off without using one of its tries.
+"""
 
 import json
 from collections.abc import Mapping, Sequence

@@ -17,6 +17,7 @@ from registry.design.record.policy import OperationPolicy, Policy
 from registry.design.record.repeats import READS, build_call, is_covered_by_nature
 
 Route = tuple[Operation, OperationPolicy]
+"""An operation, with the policy values that it has of its own."""
 
 
 def list_routes(contract: Contract, environment: str) -> list[Route]:
@@ -94,7 +95,10 @@ def _split_operations(contract: Contract) -> tuple[list[Route], list[Operation]]
 
 
 def _list_without_base_path(contract: Contract, environment: str, routes: list[Route]) -> Iterator[Route]:
-    """`/v1/reports` below an endpoint that ends in `/v1` probably means `/reports`, unless that is listed too."""
+    """Yield copies of the routes whose path repeats the end of the base URL, without that part.
+
+    `/v1/reports` below an endpoint that ends in `/v1` probably means `/reports`, unless that is listed too.
+    """
     endpoint = contract.find_endpoint(environment)
     patterns = {(operation.method, format_pattern(operation)) for operation, _ in routes}
     for operation, overrides in routes:
@@ -105,7 +109,9 @@ def _list_without_base_path(contract: Contract, environment: str, routes: list[R
 
 
 def _list_custom_methods(route: Route, common: Policy) -> Iterator[Route]:
-    """`POST /orders/7:refund` matches `/orders/{id}`, but may be another operation, which the contract doesn't list.
+    """Yield a route without the operation's extra retries for its path with `:verb`, if it needs one.
+
+    `POST /orders/7:refund` matches `/orders/{id}`, but may be another operation, which the contract doesn't list.
 
     It may also be a call with a colon in its ID, so it keeps the timeouts.
     """
@@ -122,12 +128,14 @@ def _is_never_repeated(overrides: OperationPolicy, common: Policy) -> bool:
 
 
 def _rank_repeats(overrides: OperationPolicy, common: Policy) -> tuple[bool, bool, int]:
+    """Return a sort key that is lower for a policy that repeats less."""
     max_retries = common.for_operation(overrides).retry.max_retries or 0
     is_repeated = not _is_never_repeated(overrides, common)
     return is_repeated, is_repeated and overrides.idempotent is True, max_retries
 
 
 def _rank(operation: Operation) -> tuple[list[tuple[bool, int]], bool]:
+    """Return a sort key that is lower for a more specific operation: literal segments first, and a stated method."""
     segments = [("{}" in segment, -len(segment)) for segment in format_pattern(operation).split("/")]
     return segments, operation.method is None
 

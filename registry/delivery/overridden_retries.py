@@ -15,6 +15,8 @@ ADVICE = "An override can't change that table. Lower the number of retries, or c
 
 
 class ListChange(NamedTuple):
+    """What one overridden list of statuses does. `disagreement` says how the error table overrules it, or is ""."""
+
     sentence: str
     disagreement: str
     has_effect: bool

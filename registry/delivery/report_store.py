@@ -1,4 +1,8 @@
-"""Stores many reports with a fixed number of statements (ADR 15). The front and the web processes both use it."""
+"""Stores many reports with a fixed number of statements (ADR 15). The front and the web processes both use it.
+
+A place is a system, an environment and an integration. An instance is a name, which several processes may have.
+Unserved calls are those for which a service had no settings.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
@@ -199,6 +203,7 @@ class Batch:
             elapsed_s = (self.now - (previous.reported_at or self.now)).total_seconds() if contract in shares else 0
             new_demand, new_calls = request.demand - before["demand"], request.sent - before["sent"]
             claim = Claim(request, new_demand, new_calls, elapsed_s, obeys_grants=GRANTS in report.features)
+            # The first three fields are the IDs of the system, the environment and the integration.
             self.claims[*place[:3], contract][report.process] = claim
             shares[contract] = asdict(request)
         for contract in previous.shares.keys() - reported.shares.keys():
@@ -214,7 +219,10 @@ class Batch:
     def _find_version(
         self, place: ReportTarget, contract: str, reported: IntegrationReport, previous: Previous
     ) -> VersionKey:
-        """An SDK reports as soon as it has a new release, so the calls in that report are taken as earlier ones."""
+        """Return the release and version with which the report's new calls were made.
+
+        An SDK reports as soon as it has a new release, so the calls in that report are taken as earlier ones.
+        """
         key = (place.integration_id, place.environment_id, contract)
         has_called_url = contract not in reported.own_urls or not reported.own_urls[contract].differs
         if previous.reported_at and previous.release not in (None, reported.release):

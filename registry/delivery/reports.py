@@ -103,9 +103,11 @@ class ShareRequest:
 
     calls_per_minute: int | None = None
     daily_quota: int | None = None
+    # `demand` counts the attempts that asked for room. `share_ppm` is its share in parts per million.
     demand: int = 0
     sent: int = 0
     share_ppm: int | None = None
+    # Whether the process gives its share back.
     is_last: bool = False
     quota_time_zone: str | None = None
 
@@ -115,6 +117,7 @@ class OwnUrl:
     """Where the calls of a contract go that don't take their URL from the settings."""
 
     origin: str | None
+    # Whether that isn't the signed URL.
     differs: bool
 
 

@@ -1,4 +1,7 @@
-"""Reads and writes the ledgers of shared limits."""
+"""Reads and writes the ledgers of shared limits.
+
+A ledger is the stored state of one contract's limits: which instances hold which shares, and their recent calls.
+"""
 
 import json
 from collections.abc import Mapping

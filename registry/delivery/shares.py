@@ -227,6 +227,7 @@ class Ledger:
         return room
 
     def _estimate_need(self, claim: Claim, rate: int | None, room: float) -> int:
+        """Return how large a grant the instance should have: three times its new demand, or enough for a burst."""
         idle_calls = min(max(USUAL_BURST, (rate or 0) / 30), room / 2 / len(self.holders))
         return max(int(idle_calls), 3 * claim.new_demand)
 

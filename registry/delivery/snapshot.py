@@ -98,6 +98,7 @@ class Grant:
     ends_at: float
     was_used: bool = False
     followers: set[WriteTransport] = field(default_factory=set)
+    """The open connections on which it follows changes."""
 
 
 @dataclass(slots=True, eq=False)

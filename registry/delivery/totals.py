@@ -1,4 +1,7 @@
-"""Adds the calls in reports to those of the current minute and day, for pages, and to the totals, for metrics."""
+"""Adds the calls in reports to those of the current minute and day, for pages, and to the totals, for metrics.
+
+In the SQL, `grown` has what the reports add, and `stored` is the row that it is added to.
+"""
 
 import json
 from collections.abc import Collection, Mapping
@@ -99,7 +102,7 @@ _ADD_TO_TOTAL_AND_DAY = f"""
 def add(
     cursor: Any, additions: Mapping[ContractKey, list[Addition]], now: datetime, interval_s: int
 ) -> set[ContractKey]:
-    """Return the contracts that no released design has."""
+    """Store the additions, and return the contracts that no released design has. Those only count in the minute."""
     if not additions:
         return set()
     parameters = build_parameters(additions, ("integration_id", "environment_id", "contract"), now, interval_s)
@@ -119,7 +122,10 @@ def find_released(cursor: Any, keys: Collection[ContractKey]) -> set[ContractKey
 def build_parameters(
     additions: Mapping[Any, list[Addition]], key_columns: tuple[str, ...], now: datetime, interval_s: int
 ) -> dict[str, Any]:
-    """Rows are always updated in the same order, to avoid deadlocks between writers."""
+    """Return the parameters of the statements, with one row for each key.
+
+    Rows are always updated in the same order, to avoid deadlocks between writers.
+    """
     minute = now.astimezone(UTC).replace(second=0, microsecond=0)
     rows = [
         dict(zip(key_columns, key, strict=True)) | build_row(additions[key], interval_s) for key in sorted(additions)

@@ -77,6 +77,7 @@ def advance(cursor: Any, reporters: Sequence[Reporter], now: datetime) -> dict[N
 
 
 def add(cursor: Any, additions: Mapping[NameKey, list[Addition]], now: datetime, interval_s: int) -> None:
+    """Add the calls to their day. New names beyond `MAX_NAMES` are left out."""
     if not additions:
         return
     cursor.execute(_READ_NAMES, [list({key.system_id for key in additions})])

@@ -5,6 +5,7 @@ from datetime import timedelta
 from typing import Literal
 
 State = Literal["on", "behind", "refused", "differs", "silent", "unknown"]
+""""on" means that the instance uses the served release. "differs" means that it has its number, but another hash."""
 ORDER: tuple[State, ...] = ("refused", "differs", "behind", "silent", "unknown", "on")
 """The states, those that need attention first."""
 GRACE_PERIOD = timedelta(minutes=2)

@@ -19,6 +19,7 @@ class VersionKey(NamedTuple):
     """As the process reports it, so it may be empty. None if the calls may have been made with two releases."""
     called_at: datetime
     has_called_url: bool
+    """False if the client calls a URL of its own that isn't the signed one."""
 
 
 _KEY = "integration_id, environment_id, contract, release_number, revision_number"

@@ -50,6 +50,7 @@ class PreparedResponse:
     number: int
     etag: bytes
     whole: bytes
+    """The headers and the body. `head` has only the headers, and `unchanged` has those for status 304."""
     head: bytes
     unchanged: bytes
     event: bytes = b""
