@@ -1,4 +1,8 @@
-"""Loads the stored runs of any number of contracts, and judges those since. It reads a few rows for each contract."""
+"""Loads the stored runs of any number of contracts, and judges those since. It reads a few rows for each contract.
+
+In the SQL, `place` is the index of the terms in their list, and `open_since` is the time from which runs aren't stored
+yet.
+"""
 
 import json
 from collections import defaultdict
@@ -98,7 +102,10 @@ def load_histories(all_terms: Sequence[Terms], now: datetime, *, changed_at: dat
 
 
 def _load_arrivals(by_feed: dict[int, FileHistory], changed_at: datetime) -> dict[int, list[Arrival]]:
-    """A run that another process has stored meanwhile is still open here, so it mustn't take its file away."""
+    """Return the files that may count for the open runs, by the ID of the feed.
+
+    A run that another process has stored meanwhile is still open here, so it mustn't take its file away.
+    """
     starts, last_runs = [], []
     for history in by_feed.values():
         starts.append(min((run.opens_at for run in history.open_runs), default=NEVER))

@@ -48,6 +48,7 @@ class Arrival(NamedTuple):
     taken_by: Sequence[str] = ()
     """The timing hashes of the stored runs that it counts for."""
     former_pattern: str = ""
+    """The pattern of file names that was served when it arrived, if that has changed since."""
 
 
 class Terms(NamedTuple):
@@ -132,7 +133,10 @@ class FileHistory:
         return run.outcome == Outcome.NOT_WATCHED and not (self.feed.reported_since or is_listed)
 
     def _is_delivered_early(self, run: FileRun) -> bool:
-        """The file of a later day says nothing about today's."""
+        """Whether the run has its file in time, and may decide before its deadline.
+
+        The file of a later day says nothing about today's.
+        """
         is_current = not run.name_time or run.scheduled_at - due_times.EARLINESS <= self.now
         return run.outcome == Outcome.IN_TIME and is_current
 
@@ -166,7 +170,10 @@ class FileHistory:
         return ""
 
     def _is_watched(self, run: FileRun, following: FileRun | None) -> bool:
-        """That needs a job that had reported before, or listings of the folder before and after the deadline."""
+        """Whether the run's file would have been noticed.
+
+        That needs a job that had reported before, or listings of the folder before and after the deadline.
+        """
         feed = self.feed
         latest_start = _find_latest_start_of_watching(run, following)
         if feed.reported_since and feed.reported_since <= latest_start:

@@ -108,7 +108,7 @@ def _list_file_contracts(integration: Integration, environment: Environment, by:
 
 
 def store_listing(check: SyntheticCheck, listing: Listing, started_at: datetime) -> None:
-    """Runs in the transaction that stores the check's result."""
+    """Store the new files that a folder check saw, in the transaction that stores the check's result."""
     now = timezone.now()
     feed = _lock_feed(check.integration_id, check.environment_id, check.contract)
     # A copied or renamed file can keep an earlier time. It can't have arrived before a listing that lacked it.

@@ -20,7 +20,10 @@ MAX_PAUSE = timedelta(days=1)
 
 
 def settle_due() -> None:
-    """Safe to run twice at once. Readers judge what isn't stored yet, so no answer waits for this."""
+    """Settle the feeds whose next deadline has passed.
+
+    Safe to run twice at once. Readers judge what isn't stored yet, so no answer waits for this.
+    """
     due = FileFeed.objects.exclude(due_at__gte=timezone.now())
     waiting = Integration.objects.filter(pk__in=due.values("integration")).order_by("pk")
     for _ in range(MAX_BATCHES):
@@ -32,7 +35,11 @@ def settle_due() -> None:
 
 
 def settle(feed_ids: Collection[int], *, changed_at: datetime = NEVER) -> list[FileHistory]:
-    """Return what was judged. `changed_at` is the earliest moment about which something new is known."""
+    """Store the outcomes of the feeds' runs that are due, and return their histories.
+
+    `changed_at` is the earliest moment about which something new is known. Stored runs that close later are judged
+    again.
+    """
     now = timezone.now()
     feeds = FileFeed.objects.filter(pk__in=feed_ids)
     histories = load_histories(load_terms(feeds), now, changed_at=changed_at)
