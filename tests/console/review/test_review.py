@@ -454,7 +454,7 @@ def test_open_threads_hide_the_password_field_from_the_last_signer(
 
 @pytest.mark.slow
 def test_sign_action_comes_first_in_the_sidebar(review: Review, cora: Person, mallory: Person) -> None:
-    side = sign_in(cora).get(REVIEW).content.decode().split('<aside class="side">')[1]
+    side = sign_in(cora).get(REVIEW).content.decode().split('<aside class="side"')[1]
     assert side.index("/review/sign/consumer_lead/") < side.index('id="signatures"')
     assert f"{REVIEW}sign/" not in sign_in(mallory).get(REVIEW).content.decode()
 
