@@ -1,6 +1,7 @@
 """Only described kinds are sent, and the notices of earlier releases get their subject."""
 
 from importlib import import_module
+from typing import Any
 
 import pytest
 from django.db import connection
@@ -52,7 +53,7 @@ def test_the_waiting_mail_of_a_kind_that_nothing_sends_any_more_arrives(ann):
 
 def test_a_notice_of_the_last_release_gets_its_subject_from_its_link(approved, catalog, ann):
     staging = catalog.environments["staging"]
-    subjects = {
+    subjects: dict[str, dict[Any, int]] = {
         build_path("review", approved.slug, version="1.0") + "#thread-3": {Integration: approved.pk},
         build_path("live", approved.slug, environment="staging"): {Integration: approved.pk, Environment: staging.pk},
         build_path("override", approved.slug, 7): {Integration: approved.pk, Override: 7},

@@ -2,7 +2,7 @@
 
 import pytest
 import redis
-from kombu import Connection
+from kombu.connection import Connection
 
 from server.config.connection_urls import parse_redis_url
 from server.launching.embedded import find_valkey_server
