@@ -32,7 +32,7 @@ from registry.access import permissions
 from registry.authoring import labels, revisions, uploads, verdicts
 from registry.catalog import entries
 from registry.design.phrases import format_count, join_words
-from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
+from registry.design.record.findings import InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check, merge_equal_findings
 from registry.design.rules.texts import unread_text
@@ -145,17 +145,10 @@ def _create_integration(request: PageRequest, preview: ImportPlan) -> HttpRespon
         messages.warning(request, f"{created} {UNREAD}")
         return redirect(build_field_url(integration, unread[0].path))
     if errors:
-        messages.success(request, f"{created} {_describe_next_step(errors)}")
+        messages.success(request, f"{created} Before you submit it, fix what its margin shows.")
         return redirect(build_field_url(integration, errors[0].path))
     messages.success(request, created)
     return redirect("design", integration.slug)
-
-
-def _describe_next_step(errors: list[Finding]) -> str:
-    """Say in one sentence what to do next."""
-    if len(errors) == 1:
-        return "Fix this error before you submit it for review."
-    return f"Fix {len(errors)} errors before you submit it for review. They are shown in the margin."
 
 
 # --- into a draft -----------------------------------------------------------------------------------------------------

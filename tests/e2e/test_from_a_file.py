@@ -91,7 +91,7 @@ def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture:
     expect(page.locator(".new-system")).to_have_count(0)
     page.get_by_role("button", name="Create the draft").click()
 
-    expect(page.get_by_text(re.compile("Fix .* before you submit it for review."))).to_be_visible()
+    expect(page.get_by_text("Before you submit it, fix what its margin shows.")).to_be_visible()
     expect(page.locator("[name='topics.0.partitions']")).to_be_focused()
     picture(page, "import-first-missing")
     author = Author(page)

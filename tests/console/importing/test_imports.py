@@ -202,7 +202,7 @@ def test_import_redirects_to_the_first_missing_field(browser: Client) -> None:
     response = resubmit(browser, page, name="Shop to stock", create="1")
     assert response["Location"].startswith("/integrations/shop-to-stock/design/?edit=overview.")
     landed = browser.get(response["Location"])
-    assert "errors before you submit it for review." in text(landed)
+    assert "Before you submit it, fix what its margin shows." in text(landed)
 
 
 def test_duplicate_name_error_keeps_the_form_values(browser: Client, integration: Integration) -> None:
