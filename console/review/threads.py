@@ -24,6 +24,7 @@ from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.document import safety
 from registry.document.blocks.listing import build_tree
+from registry.document.fields import shown_units
 from registry.document.inputs import typed_values
 from registry.document.inputs.cells import to_control_text
 from registry.document.wording import format_value
@@ -109,6 +110,7 @@ def _build_form_context(view: VersionView, path: str) -> dict[str, Any]:
         "node": node,
         "subjects": subjects,
         "current": current,
+        "unit": shown_units.find_unit(node.spec, current),
         "typed": {name: text for name, text in CommentForm.read(view.request).items() if text is not None},
     }
 
@@ -150,6 +152,8 @@ def _read_suggestion(view: VersionView, comment: FormData) -> Any:
         raise Conflict("A suggestion has to be about one value.", "Choose it under About, or only comment.")
     if node.spec.kind in ("choice", "yesno"):
         typed = to_control_text(node.spec, typed) or typed
+    if (unit := shown_units.find_unit(node.spec, comment["current"] or "")) != node.spec.unit:
+        typed = shown_units.add_unit(typed, unit)
     typed_values.read_text(node, typed, view.names)
     if node.problem:
         raise Invalid([Problem("suggested value", node.problem.message, node.problem.fix)])

@@ -12,6 +12,7 @@ from registry.design.record.findings import Problem
 from registry.design.writing.identities import IDENTITY, MARK
 from registry.document import sealing, table_layouts
 from registry.document.blocks.listing import build_tree
+from registry.document.fields import shown_units
 from registry.document.inputs.edits import Edit, Outcome, TypedText, UnsavedText
 from registry.document.nodes import NEW_ROW, Node
 from registry.document.pasted import tables
@@ -115,6 +116,7 @@ def read_posted_form(post: Mapping[str, str], revision: Revision) -> tuple[str, 
         choice = post.get(f"take-{name}")
         if text == control["seen"] or choice == "theirs":
             continue
+        text = shown_units.add_unit(text, post.get(f"unit.{name}", ""))
         place = control["place"].replace(f".{NEW_ROW}.", f".{MARK}{base['window']}.")
         typed = TypedText(place=place, text=text, seen=control["seen"], is_new_row=not control["seen"])
         if choice == "mine":

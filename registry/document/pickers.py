@@ -10,6 +10,7 @@ from registry.catalog.catalog_names import MODELS
 from registry.design.custom_values import Definition
 from registry.design.definitions.graphql_operations import list_graphql_operations
 from registry.design.record import DesignRecord
+from registry.design.record.durations import UNIT_MS
 from registry.design.record.overview import CustomValue
 from registry.design.record.system_names import collect_spellings
 from registry.design.writing.identities import MARK
@@ -70,6 +71,8 @@ class Names:
             return ", ".join(map(lists.escape_value, self.list_names(node)))
         if node.spec.suggestions in MODELS:
             return "".join(self.list_names(node))
+        if node.spec.unit in UNIT_MS and node.spec.quantity and node.spec.quantity.measure == "whole":
+            return node.spec.format_value(node.stored)
         return format_for_control(node.spec, node.stored)
 
     def list_options(self, kind: str, node: AnsweredNode) -> Iterable[str]:

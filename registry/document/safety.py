@@ -31,13 +31,13 @@ def list_choices(control: Node) -> list[tuple[str, str]]:
     header = contract.idempotency_header or USUAL_HEADER
     is_call = contract.traits.is_call
     answers = [NO]
-    if not contract.is_graphql:  # only a key makes a mutation safe
-        answers.append(BY_NATURE if is_call else "yes")
     if is_call or (
         contract.protocol not in (None, "other")
         and control.parent["idempotency_header"].spec.applies_to(contract.protocol)
     ):
         answers.append(WITH_HEADER + header)
+    if not contract.is_graphql:  # only a key makes a mutation safe
+        answers.append(BY_NATURE if is_call else "yes")
     return [(answer, capfirst(answer)) for answer in dict.fromkeys([*answers, read_answer(contract)]) if answer]
 
 

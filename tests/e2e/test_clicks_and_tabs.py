@@ -85,7 +85,7 @@ def test_a_duplicated_tab_asks_before_it_overwrites_and_a_reloaded_one_stays_its
         Author(tab).write(address, text)
         tab.keyboard.press("Enter")
         Author(tab).wait()
-    expect(second.locator("#decisions .waiting-text")).to_have_text(["31 s", "21000 ms"])
+    expect(second.locator("#decisions .waiting-text")).to_have_text(["31 s", "21 s"])
     picture(second, "clash-of-two-tabs")
     assert load_document()["contracts"][0]["policy"]["timeouts"]["total_ms"] == 21_000
 
@@ -127,6 +127,38 @@ def test_typing_goes_on_in_a_value_that_was_undone(visit):
     author.page.keyboard.type("Right")
     author.finish()
     assert load_document()["overview"]["project"] == "Right"
+
+
+def test_a_bare_number_keeps_the_unit_beside_it_whatever_is_saved_meanwhile(visit, picture):
+    author, address = Author(visit("ann", "")), "contracts.0.policy.timeouts.total_ms"
+    author.write(address, "4 s")
+    author.finish()
+    author.open(address).select_text()
+    # The first number is saved as "5 min".
+    for digits, total_ms in (("300", 300_000), ("0", 3_000_000)):
+        author.page.keyboard.type(digits)
+        author.page.keyboard.press("Control+s")
+        author.wait()
+        expect(find_value(author.page, address).locator(".unit")).to_have_text("s")
+        assert load_document()["contracts"][0]["policy"]["timeouts"]["total_ms"] == total_ms
+    picture(author.page, "bare-number")
+
+
+def test_yes_alone_chooses_no_answer_and_names_both(visit):
+    author = Author(visit("ann", ""))
+    author.write("contracts.0.idempotent", "no")
+    author.finish()
+    control = author.open("contracts.0.idempotent")
+    control.focus()
+    author.page.keyboard.type("Yes")
+    both = "Choose “Yes, with the header Idempotency-Key” or “Yes, by its nature”."
+    expect(author.page.locator("#edit-remarks")).to_contain_text(both)
+    expect(control).to_have_value("no")
+    author.finish()
+    author.open("contracts.0.idempotent").focus()
+    author.page.keyboard.type("Yes, b")
+    author.finish()
+    assert load_document()["contracts"][0]["idempotent_by_nature"]
 
 
 def test_a_sentence_typed_into_a_choice_chooses_nothing(visit):

@@ -94,7 +94,7 @@ def test_the_editor_follows_the_protocol_and_draws_the_policy_while_typing(visit
     page = visit("ann")
     page.goto(live_server.url + DRAFT)
     author = Author(page)
-    author.write("contracts.0.policy.timeouts.total_ms", "120000")
+    author.write("contracts.0.policy.timeouts.total_ms", "120 s")
     # An attempt takes 1.2 s.
     expect(page.locator(".policy-picture .attempt").first).to_have_attribute("width", "1.00%")
     file_pattern = page.locator("[data-address='contracts.0.definition.file_pattern']")

@@ -73,8 +73,8 @@ def write_contracts(author):
     author.insert_usual("contracts.0.policy.retry")
     author.write("contracts.0.idempotent", "Yes, with the header Idempotency-Key")
     author.write("contracts.0.idempotency_header", "X-Idempotency-Key")
-    author.write("contracts.0.policy.retry.attempt_timeout_ms", "3000")
-    author.fill("contracts.0.policy.timeouts", connect_ms="1000", read_ms="3000", total_ms="15000 ms")
+    author.write("contracts.0.policy.retry.attempt_timeout_ms", "3 s")
+    author.fill("contracts.0.policy.timeouts", connect_ms="1 s", read_ms="3 s", total_ms="15000 ms")
     author.insert_usual("contracts.0.policy.circuit_breaker")
     author.fill("contracts.0.policy.circuit_breaker", open_seconds="30 s", alert_after_seconds="120 s")
     limits = {

@@ -4,6 +4,7 @@ from django.forms.utils import flatatt
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
+from registry.document.fields import shown_units
 from registry.document.fields.text import format_example
 from registry.document.nodes import Node
 from registry.document.reading import values
@@ -17,7 +18,7 @@ def draw_control(drawing: Drawing, node: Node, blank: str, derived: str, *, has_
         '<{0} class="slot" data-address="{1}"{2}>{3}</{0}>',
         "div" if node.spec.kind == "code" else "span",
         node.address,
-        values.draw_field_attributes(drawing.view, node),
+        values.draw_field_attributes(drawing.view, node, derived),
         _draw_entry(drawing, node, blank, derived, has_focus=has_focus),
     )
 
@@ -42,7 +43,8 @@ def _draw_entry(drawing: Drawing, node: Node, blank: str, derived: str, *, has_f
     }
     if "choices" in description:
         return _draw_select(attributes, dict(description["choices"] + description.get("answers", [])), text, blank)
-    attributes["placeholder"] = derived or blank or False
+    unit = shown_units.find_unit(spec, names.write(node) or derived)
+    attributes["placeholder"] = (derived.removesuffix(unit).strip() if unit else derived) or blank or False
     if spec.kind in ("prose", "code"):
         attributes["class"] = f"{classes} is-{spec.kind}"
         attributes["rows"] = str(min(max(text.count("\n") + 1, len(text) // 80 + 1), 20))
@@ -56,11 +58,20 @@ def _draw_entry(drawing: Drawing, node: Node, blank: str, derived: str, *, has_f
             attributes["list"] = f"{drawing.id}-{spec.suggestions}"
         attributes["size"] = str(min(max(len(text or derived or blank or format_example(spec)), 3), 60))
         control = format_html('<input type="text"{} value="{}">', flatatt(attributes), text)
-    if spec.unit and not text.strip()[-1:].isalpha() and not text.endswith(("%", "”")):
-        control += format_html('<span class="unit">\N{NO-BREAK SPACE}{}</span>', spec.unit)
+    if unit:
+        control += _draw_unit(node, unit, text)
     if invisible_characters := describe_invisible(text):
         control += format_html(' <span class="small soft">{}</span>', invisible_characters)
     return control
+
+
+def _draw_unit(node: Node, unit: str, text: str) -> SafeString:
+    """Whoever types a unit means that one. A form sends the unit that it showed, for a bare number."""
+    has_own_unit = text.strip()[-1:].isalpha() or text.endswith(("%", "”"))
+    html = format_html('<span class="unit"{}>\N{NO-BREAK SPACE}{}</span>', flatatt({"hidden": has_own_unit}), unit)
+    if shown_units.is_time(node.spec):
+        html += format_html('<input type="hidden" name="unit.{}" value="{}">', node.address, unit)
+    return html
 
 
 def _draw_select(attributes: dict[str, str | bool], choices: dict[str, str], text: str, blank: str) -> SafeString:

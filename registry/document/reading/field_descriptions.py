@@ -11,6 +11,7 @@ from registry.design.custom_values import Definition
 from registry.design.record import DesignRecord
 from registry.document import safety
 from registry.document.blocks.listing import build_tree
+from registry.document.fields import shown_units
 from registry.document.fields.text import format_example
 from registry.document.inputs import answers
 from registry.document.nodes import Node
@@ -63,6 +64,7 @@ def describe_field(node: Node) -> dict[str, Any]:
         "takesWords": answers.takes_words(node),
         "unit": spec.unit,
         "isQuantity": spec.quantity is not None,
+        "isTime": shown_units.is_time(spec),
         "language": spec.language,
         "suggestions": spec.suggestions,
         "takesSeveral": spec.is_list,

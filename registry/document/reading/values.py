@@ -9,6 +9,7 @@ from django.utils.safestring import SafeString
 from registry.design.diff.wording import list_links
 from registry.document.comparing import marking, schema_fields
 from registry.document.document_view import DocumentView
+from registry.document.fields import shown_units
 from registry.document.nodes import NEW_ROW, Node
 from registry.document.pickers import SAFE_TO_REPEAT
 from registry.document.reading.drawing import Drawing
@@ -68,7 +69,7 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
         node.fragment,
         address,
         content,
-        draw_field_attributes(view, node),
+        draw_field_attributes(view, node, derived),
     )
 
 
@@ -84,11 +85,14 @@ def is_blank(html: str) -> bool:
     return _BLANK.search(html) is not None
 
 
-def draw_field_attributes(view: DocumentView, node: Node) -> SafeString:
+def draw_field_attributes(view: DocumentView, node: Node, derived: str = "") -> SafeString:
     """Return the value's place and its text as it is typed, from which the script makes a field."""
     if not view.has_fields or not node.is_typed or node.change == "removed":
         return SafeString()
-    attributes = format_html(' data-place="{}" data-text="{}"', node.id, view.names.write(node))
+    text = view.names.write(node)
+    attributes = format_html(' data-place="{}" data-text="{}"', node.id, text)
+    if (unit := shown_units.find_unit(node.spec, text or derived)) != node.spec.unit:
+        attributes += format_html(' data-unit="{}"', unit)
     if custom_field := view.names.find_custom_field(node):
         attributes += format_html(' data-field="{}"', json.dumps(describe_custom_field(node, custom_field)))
     elif node.pattern == SAFE_TO_REPEAT:

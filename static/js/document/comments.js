@@ -44,7 +44,8 @@ function buildForm(subject, element) {
   if (!isValue) return form;
   const description = controls.describe(element);
   current.value = controls.toWords(description, element.dataset.text);
-  if (description.unit) label.firstChild.textContent = `Suggested value (${description.unit})`;
+  const unit = (current.value && element.dataset.unit) || description.unit;
+  if (unit) label.firstChild.textContent = `Suggested value (${unit})`;
   if (description.kind === "choice") {
     const words = new Set([current.value, ...description.choices.map(([, choice]) => choice)]);
     const options = [...words].map((choice) => new Option(choice || "—", choice));

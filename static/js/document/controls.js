@@ -37,6 +37,17 @@ export const controls = {
     if (unit) unit.hidden = /[\p{L}%"”?]\s*$/u.test(entry.value);
   },
 
+  // A bare time has the unit that stands beside it. That stays while the field is open, whatever is saved meanwhile.
+  addUnit(value, text) {
+    const unit = value.querySelector(".unit")?.textContent.trim();
+    const isNeeded = unit && this.describe(value).isTime && /\d\s*$/.test(text);
+    return isNeeded ? `${text.trimEnd()} ${unit}` : text;
+  },
+
+  removeUnit(text, unit) {
+    return unit && text.endsWith(unit) ? text.slice(0, -unit.length).trimEnd() : text;
+  },
+
   // Tells a screen reader that a value can be edited, and lets Tab reach it.
   // A button would hide the links and the structure within it.
   tellRole(value) {

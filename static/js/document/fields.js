@@ -50,9 +50,9 @@ export const fields = {
 
   insertEntry(value) {
     const description = controls.describe(value);
-    const unit = description.unit ?? "";
+    const unit = value.dataset.unit ?? description.unit ?? "";
     const isBlank = !value.dataset.text && !value.matches(".not-stated");
-    const entry = controls.build(description, isBlank ? value.textContent.trim() : "");
+    const entry = controls.build(description, isBlank ? controls.removeUnit(value.textContent.trim(), unit) : "");
     entry.setAttribute("aria-description", description.help ?? "");
     value.querySelector(".value-link")?.remove();
     value.field.content = [...value.childNodes];
@@ -95,7 +95,7 @@ export const fields = {
     if (row?.matches(".is-new")) rows.claim(row);
     const typed = {
       place: value.dataset.place,
-      text: text.toWellFormed(),
+      text: controls.addUnit(value, text).toWellFormed(),
       seen: value.field.seen,
       row_above: row?.previousElementSibling?.dataset.row ?? "",
       is_new_row: Boolean(row?.matches(".is-unsaved")),

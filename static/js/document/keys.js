@@ -124,6 +124,20 @@ function handleControlKey({ key, code, shiftKey, target }) {
   return true;
 }
 
+// "Yes" begins two choices that differ in their reason, and the browser would take the first. Returns whether the
+// letters belong to such a choice.
+function chooseAmongReasons(select, matches) {
+  const reasoned = [...select.options].filter(({ text }) => text.startsWith("Yes, "));
+  if (reasoned.length < 2 || !matches.some((option) => reasoned.includes(option))) return false;
+  if (matches.length > 1) {
+    remark(`Choose ${reasoned.map(({ text }) => `“${text}”`).join(" or ")}.`);
+  } else if (!matches[0].selected) {
+    select.value = matches[0].value;
+    select.dispatchEvent(new Event("input", { bubbles: true }));
+  }
+  return true;
+}
+
 // The browser takes the first letters of a sentence for a choice, which is then taken back. Returns whether it was.
 function refuseFreeText({ field }, select, key) {
   if (!(performance.now() - field.lastLetterAt < TYPING_PAUSE_MS)) {
@@ -131,7 +145,9 @@ function refuseFreeText({ field }, select, key) {
   }
   field.lastLetterAt = performance.now();
   field.letters += key.toLowerCase();
-  const isChoice = [...select.options].some(({ text }) => text.toLowerCase().startsWith(field.letters));
+  const matches = [...select.options].filter(({ text }) => text.toLowerCase().startsWith(field.letters));
+  if (chooseAmongReasons(select, matches)) return true;
+  const isChoice = matches.length > 0;
   // The same letter again goes on to the next choice.
   if (isChoice || new Set(field.letters).size < 3) return false;
   if (select.value !== field.choiceBefore) {

@@ -176,3 +176,9 @@ def test_a_suggestion_replaces_only_the_value_that_its_page_showed(draft, ann, c
     assert load_revision().record.overview.project == "Typed meanwhile"
     client.post(*read_form())
     assert load_revision().record.overview.project == "Suggested"
+
+
+def test_a_suggested_bare_number_has_the_unit_of_the_current_value(draft, cora):
+    assert draft.record.contracts[0].policy.timeouts.read_ms % 1_000 == 0
+    send_comment(sign_in(cora), TIMEOUT, value="3")
+    assert Comment.objects.get().proposal == 3_000
