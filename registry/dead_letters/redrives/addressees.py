@@ -1,4 +1,9 @@
-"""The consumer group for which a message is redriven. Other groups may get it too, but don't decide its result."""
+"""The consumer group for which a message is redriven. Other groups may get it too, but don't decide its result.
+
+The registry's SDKs write their group into the headers of a dead letter. The redriven message names it in FOR_GROUP. If
+one message is sent for several groups, FOR_GROUPS lists them. An attempt stores a hash of the group, or "" if that is
+unknown. A *report* is a consumer's call that says that it has processed the message.
+"""
 
 import hashlib
 import json
@@ -24,6 +29,7 @@ class Addressee:
     topic: str = ""
     queue: str = ""
     reports_group: bool = False
+    """Whether the consumer names its group in its reports."""
     headers: Headers = ()
     """What the redriven message tells its consumers."""
 
@@ -33,6 +39,7 @@ class Addressee:
 
 
 def parse(failure_headers: Headers) -> Addressee:
+    """Read the addressee from the headers of a dead letter."""
     fields = HeaderFields(failure_headers)
     group = fields.get_text(sdks.GROUP)
     if not group:
@@ -55,12 +62,16 @@ def combine(addressees: Sequence[Addressee]) -> Addressee:
 
 
 def bind_to_group(attempt: RedriveAttempt, group: str) -> None:
-    """For a message of several groups: only this one's report counts. Without a name, only the broker can tell."""
+    """Let only a report that names this group settle the attempt, because its message is sent for several groups.
+
+    If `group` is "", no report matches, and only the broker's receipt can show the result.
+    """
     attempt.group_hash = _hash_group(group)
     attempt.needs_named_report = True
 
 
 def is_for_group(attempt: RedriveAttempt, group: str) -> bool:
+    """Whether the attempt was made for this group, or for no particular one."""
     return attempt.group_hash in ("", _hash_group(group))
 
 
@@ -77,6 +88,7 @@ def build_group_condition(groups: Sequence[str]) -> Q:
 
 
 def is_other_group(failed: Addressee, attempt: RedriveAttempt) -> bool:
+    """Whether a second failure is known to come from another group than the one that the attempt was made for."""
     return bool(failed.group_hash and attempt.group_hash) and failed.group_hash != attempt.group_hash
 
 

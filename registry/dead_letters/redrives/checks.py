@@ -1,4 +1,7 @@
-"""Words what a redrive's plan has found, the same for people and programs."""
+"""Puts what a redrive's plan has found into words, the same for people and programs.
+
+A check's *mark* is its verdict. The title of an "unknown" one names what isn't known, such as "who else gets them".
+"""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace

@@ -65,6 +65,7 @@ class Claim:
     """The other dead letters of the same event, for which this message is sent too."""
 
     def mark_skips(self, skip_marks: SkipMarks) -> Claim:
+        """Return the claim with the header that names the groups that may skip its message."""
         addressees = [part.addressee for part in self.list_parts()]
         marks = skip_marks.build_headers(self.attempt.destination or "", addressees, is_new_event=self.is_new_event)
         return replace(self, message=replace(self.message, headers=(*self.message.headers, *marks)))
@@ -82,7 +83,10 @@ class History:
 
 
 def claim(lease: Lease, *, resends: bool) -> list[Claim]:
-    """Commit the next attempts, at most one per ordering key, before anything is sent."""
+    """Commit the next attempts, at most one per ordering key, before anything is sent.
+
+    With `resends`, messages whose delivery is uncertain are sent again first.
+    """
     try:
         return _claim_batch(lease, resends)
     except IntegrityError:
@@ -169,7 +173,7 @@ def _build_attempt(lease: Lease, content: Content, history: History, now: dateti
 
 
 def _mark_shared(attempts: list[RedriveAttempt]) -> None:
-    """The database allows one message of a key in flight, and has to know which dead letters share it."""
+    """Update `is_sent_with_another`, which exempts a dead letter from the constraint of one in flight for each key."""
     changed_ids = []
     for attempt in attempts:
         if attempt.letter.is_sent_with_another != bool(attempt.sent_with):

@@ -1,4 +1,8 @@
-"""Asks the brokers what they know about the messages that a redrive sent."""
+"""Asks the brokers what they know about the messages that a redrive sent.
+
+"Unread" and "reading" are about the consumer here: an item's `read_at` is when its message was found to be taken, or
+with `is_read_assumed`, when it no longer seemed to wait.
+"""
 
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta

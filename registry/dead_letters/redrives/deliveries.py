@@ -38,7 +38,7 @@ class Deliveries:
 
 
 def predict(job: RedriveJob, part: DestinationPlan) -> Deliveries:
-    """`job` has the settings of the redrive, and isn't saved."""
+    """Predict the deliveries to one destination. `job` has the settings of the redrive, and isn't saved."""
     shared_ids = part.letters.values(event_id=EVENT_ID).annotate(count=Count("pk")).filter(count__gt=1).order_by()
     sharing = part.letters.alias(event_id=EVENT_ID).filter(event_id__in=shared_ids.values("event_id"))
     candidate_keys = list(sharing.order_by("event_id", "pk").values_list("pk", flat=True)[: MAX_COMPARED + 1])

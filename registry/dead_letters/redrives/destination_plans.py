@@ -121,6 +121,7 @@ class Tally:
     """The clause that forbids to retry them."""
     holds: Sequence[Hold]
     obstacle: Hold | None
+    """The first of `holds` that isn't included, and so keeps the messages open."""
     counts: Mapping[str, Any]
 
     @property
@@ -192,12 +193,14 @@ class DestinationPlan:
     is_ordered: bool
     """Whether the design guarantees an order."""
     keyed: int
+    """The number of messages with an ordering key."""
     overtaken: Overtaken
     breakers: Mapping[str, list[Breaker]]
     waits_for_breaker: str
     rate_because: str
     rate_limit: int | None
     grade: str
+    """The name of the delivery guarantee, such as "at least once"."""
     grade_because: str
     repeated: int = 0
     """The number of further dead letters of the same events. Each event is sent once."""
@@ -245,9 +248,9 @@ def plan_destination(
     asks_broker: bool = False,
     holds_keyed: bool = False,
 ) -> DestinationPlan:
-    """Takes a constant number of statements, apart from refreshing stale messages. Raises Invalid.
+    """Plan a redrive to one destination. Without `destination`, that is the one that most of the messages have.
 
-    Without `destination`, the plan is for the one that most of the messages have.
+    Takes a constant number of statements, apart from refreshing stale messages. Raises Invalid.
     """
     permissions.require_redriver(by)
     selection = selector.select(source)

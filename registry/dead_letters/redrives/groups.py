@@ -1,4 +1,7 @@
-"""Divides the chosen messages of a redrive into groups, each of which is sent or left out as a whole."""
+"""Divides the chosen messages of a redrive into groups, each of which is sent or left out as a whole.
+
+These groups are neither causes nor consumer groups. Each is named after a hold, or by one of the constants below.
+"""
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
@@ -75,7 +78,10 @@ def list_groups(
 
 
 def count_unopen(selection: QuerySet[DeadLetter], *, is_named: bool) -> dict[str, int]:
-    """Count the chosen messages that no redrive takes. A filter doesn't choose messages that someone has dealt with."""
+    """Count the chosen messages that no redrive takes. A filter doesn't choose messages that someone has dealt with.
+
+    `is_named` says that the messages were chosen one by one, and not by a filter.
+    """
     unopen = selection.exclude(state=DeadLetter.State.OPEN)
     if not is_named:
         unopen = selection.filter(IS_PARKED_BY_REGISTRY | IS_POSSIBLE_DUPLICATE)
@@ -86,7 +92,7 @@ def count_unopen(selection: QuerySet[DeadLetter], *, is_named: bool) -> dict[str
 
 
 def name_some(names: Sequence[str], count: int) -> str:
-    """`A, B and 2 more`, of `count` names."""
+    """Return a text such as "A, B and 2 more" for `count` names, of which `names` are the first."""
     return join_words(dict.fromkeys(keep_first(names, MAX_NAMED, total=count)))
 
 

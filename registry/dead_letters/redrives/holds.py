@@ -100,7 +100,7 @@ def list_holds(content_hold: str, may_replace: bool, clause: Clause | None) -> l
 
 
 def find_obstacle(holds: list[Hold], included: Collection[str]) -> Hold | None:
-    """A message is only sent if each of its holds is included."""
+    """Return the first hold that isn't included, or None if the message is sent."""
     return next((hold for hold in holds if hold not in included), None)
 
 

@@ -34,8 +34,11 @@ class Content:
     body_hash: str
     addressee: Addressee
     needs_named_report: bool
+    """Whether a consumer's report only counts if it names the group."""
     is_new_event: bool
+    """Whether an edit gave the message a new ID."""
     failed_body: bytes
+    """The body without any edit."""
 
 
 def decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[Content]:

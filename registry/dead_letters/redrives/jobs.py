@@ -36,6 +36,7 @@ State = RedriveJob.State
 ItemState = RedriveItem.State
 ENDED = (State.FINISHED, State.CANCELLED)
 MOVING = (State.SELECTING, State.CANARY, State.RUNNING)
+"""CANARY is the state during the trial waves, and RUNNING that during the last wave."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,8 +144,14 @@ def create_from_plan(
     starts: bool = False,
     by: Person,
 ) -> RedriveJob:
-    """The same idempotency key returns the same redrive, and starts it once. `destination` is the one that the request
+    """Create a draft from a plan, and start it if `starts` is set.
+
+    The same idempotency key returns the same redrive, and starts it once. `destination` is the one that the request
     named, which a repeated request must not change.
+
+    `reason` must not be empty here, and the API passes it on as it is. The console's dialog only asks for one if
+    `Plan.reason_because` says so, and otherwise replaces an empty one by `letter_reasons.NO_REASON`: see `_start` in
+    console/dead_letters/retry_dialog.py. So a stricter rule for reasons has to change that too.
     """
     permissions.require_redriver(by)
     source = plan.source

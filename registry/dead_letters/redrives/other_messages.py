@@ -14,7 +14,10 @@ ADVICE = "Discard it, or edit it as a new event to send it anyway."
 
 
 class ValueGuard:
-    """For one time slice of a redrive. If a broker doesn't answer now, what it told the plan counts."""
+    """Keeps a message from replacing a newer value of its key, as it would in a compacted topic.
+
+    It lasts for one time slice of a redrive. If a broker doesn't answer now, what it told the plan counts.
+    """
 
     def __init__(self, job: RedriveJob, clients: Mapping[str, Broker]) -> None:
         self._job = job

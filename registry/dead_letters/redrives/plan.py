@@ -98,7 +98,7 @@ class Plan:
 
     @property
     def reason_because(self) -> str:
-        """Why a person has to give a reason, or ""."""
+        """Why a person has to give a reason in the console's dialog, or "". The API always requires one."""
         if self.overrides_design:
             return "the design says not to send some of these"
         return "a second person has to approve this" if self.needs_second else ""

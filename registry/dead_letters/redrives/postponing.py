@@ -14,6 +14,7 @@ NOTE = "A consumer reports that it puts messages off, so this one may be in a wa
 
 
 def may_hold_messages(source: DeadLetterSource) -> bool:
+    """Whether the source is on RabbitMQ, and a consumer of its designs is stuck or has lately put messages off."""
     if not BROKERS[source.broker.kind].has_management_api:
         return False
     # The consumers of each design that names the queue give up messages there.

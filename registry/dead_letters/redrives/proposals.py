@@ -41,9 +41,11 @@ class Question:
     """Messages that go to the same place, and the places that may be right."""
 
     key: str
+    """Names these messages in a redrive's choices: see `targets`."""
     origin: str
     letters: int
     example: int
+    """The key of one of the messages."""
     consumer: str = ""
     cause: DeadLetterGroup | None = None
     options: tuple[Option, ...] = ()

@@ -28,6 +28,7 @@ class ReceiptRequest:
     knows_wait_queues: bool
     """Whether the broker's settings gave the retry delays. If so, retry queues needn't be guessed from their names."""
     needs_evidence: bool
+    """Whether the redrive's next wave waits for a person if the broker can't tell what became of a message."""
 
     def fetch(self) -> list[Receipt]:
         """Return a receipt for each message. Raises BrokerError."""
@@ -35,6 +36,7 @@ class ReceiptRequest:
             receipts_by_group = self._ask_groups()
         except UnsupportedOperation as error:
             return self._repeat(Receipt(Evidence.UNTRACEABLE, str(error)))
+        # The worst answer of any group counts. Worse evidence has a higher value.
         receipts = [
             max(receipts, key=lambda receipt: receipt.evidence.value)
             for receipts in zip(*receipts_by_group.values(), strict=True)
@@ -79,7 +81,10 @@ class ReceiptRequest:
         return receipts_by_group
 
     def _find_objection(self, groups: Sequence[str]) -> Receipt | None:
-        """A consumer also acknowledges a message that it passes on, to a retry topic or to other dead letters."""
+        """Return the receipt that replaces TAKEN if the message may only have been passed on, or None.
+
+        A consumer also acknowledges a message that it passes on, to a retry topic or to other dead letters.
+        """
         if note := self.finder.explain_other_dead_place(self.origin, self.route.name):
             return Receipt(Evidence.GONE, note)
         description = BROKERS[self.route.source.broker.kind]

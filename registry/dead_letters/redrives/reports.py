@@ -34,6 +34,7 @@ def _send(job: RedriveJob) -> None:
     job.save(update_fields=("is_question_new", "is_report_due"))
     progress = jobs.get_progress(job)
     summary = _summarize(job, progress)
+    # It is still set if the redrive hasn't ended, so this report is about its question.
     if job.is_report_due:
         kind, title = kinds.REDRIVE_NEEDS_PERSON, f"Redrive {job.pk} needs you"
         summary = f"{job.get_question_display()} {summary}"

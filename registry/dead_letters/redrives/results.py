@@ -81,7 +81,10 @@ def record_doubt(items: QuerySet[RedriveItem], doubt: str) -> None:
 
 
 def doubt_unrecognizable(job: RedriveJob) -> None:
-    """Only its body identifies a message without an ID, and a consumer may change the body when it fails."""
+    """Record a doubt about sent messages without an ID, if unknown messages have failed since.
+
+    Only its body identifies a message without an ID, and a consumer may change the body when it fails.
+    """
     has_no_id = Q(wire_id__startswith=GENERATED_ID)
     if BROKERS[job.source.broker.kind].assigns_message_ids:
         has_no_id |= Q(wire_id=F("position"))
@@ -119,7 +122,7 @@ def record_reopening(letter_ids: Collection[int]) -> None:
 
 
 def record_report(letter_ids: Collection[int], at: datetime) -> int:
-    """The consumer's own report always counts. Return how many messages it resolves."""
+    """Resolve the messages that their consumer reported as processed, and return how many."""
     count = 0
     for state in (State.PUBLISHED, State.PRESUMED_RESOLVED, State.UNCERTAIN):
         count += ledger.move_all(letter_ids, state, State.RESOLVED, reason=PROCESSED_REASON, at=at)
@@ -127,7 +130,10 @@ def record_report(letter_ids: Collection[int], at: datetime) -> int:
 
 
 def record_return(attempt: RedriveAttempt, locked_letter: DeadLetter, at: datetime) -> None:
-    """A failure of the group outweighs an earlier report, which may have come from another group without naming it."""
+    """Record that the attempt's message failed again.
+
+    A failure of the group outweighs an earlier report, which may have come from another group without naming it.
+    """
     is_overruled = locked_letter.state == State.RESOLVED and bool(attempt.group_hash)
     if is_overruled or locked_letter.state in (State.PUBLISHED, State.UNCERTAIN, State.PRESUMED_RESOLVED):
         ledger.move(locked_letter, State.RETURNED, reason="It failed again.", at=at)

@@ -37,6 +37,7 @@ def _load_events(job: RedriveJob, items: Sequence[RedriveItem]) -> list[list[Con
 
 
 def _identify(content: Content) -> Hashable:
+    """Return a value that is equal for dead letters for which one message can be sent."""
     letter, origin = content.item.letter, content.origin
     event_id = letter.stream_position or letter.wire_id
     event = (event_id, get_header(content.payload.headers, *SOURCE), content.payload.body, content.payload.key)

@@ -17,7 +17,7 @@ SKIP = "x-registry-skip"
 
 
 class SkipMarks:
-    """For one plan, or one time slice of a redrive."""
+    """Builds the header SKIP. It caches the readers of topics, so it lasts for one plan, or one time slice."""
 
     def __init__(self, routes: Sequence[Route], replaces_values: Callable[[str], Answer | None]) -> None:
         self._routes = {route.name: route for route in routes if _reaches_each_group(route)}
@@ -47,7 +47,7 @@ class SkipMarks:
 
 
 def _reaches_each_group(route: Route) -> bool:
-    """A queue gives a message to one consumer. If that one skipped it, the message would be lost."""
+    """Whether each group gets its own copy. In a queue, a message that its one consumer skips would be lost."""
     if route.topic is None or route.topic.kind == "queue":
         return False
     return not places.is_queue(route.source.broker, route.kind)

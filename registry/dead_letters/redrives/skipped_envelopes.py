@@ -7,7 +7,7 @@ NOTE = f"It looks like an envelope, and the header mapping doesn't open it. {FIX
 
 
 def record(job: RedriveJob, count: int) -> None:
-    """`job` must be locked."""
+    """Add to the redrive's count of skipped envelopes. `job` must be locked."""
     if count:
         job.skipped_envelopes += count
         job.save(update_fields=("skipped_envelopes",))

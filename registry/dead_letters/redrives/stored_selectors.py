@@ -27,6 +27,7 @@ _PUBLIC_FILTERS = (
 
 
 def seal(selector: Selector, source: DeadLetterSource) -> dict[str, Any]:
+    """Return the selector's JSON for storing, with its search encrypted, and the version of the search language."""
     filters = selector.to_json()
     if search := filters.pop("search", ""):
         filters["grammar"] = GRAMMAR

@@ -14,11 +14,14 @@ from registry.models import DeadLetter, DeadLetterSource
 
 Choices = Mapping[str, str]
 ANY, NO_ORIGIN, CAUSE, ORIGIN = "*", "none", "cause", "origin"
+"""The kinds of keys: any unknown origin, no origin at all, `cause:ID` of an unknown origin, and `origin:NAME`."""
 
 
 def choose_defaults(source: DeadLetterSource, destination: str) -> Choices:
-    """For requests without choices. Unknown origins go to the topic for whose failures the source was defined, or to
-    the only destination if the request names it.
+    """Return the choices for a request that has none.
+
+    Unknown origins go to the topic for whose failures the source was defined, or to the only destination if the request
+    names it.
     """
     is_only = [rule.topic for rule in source.allowed_destinations if not rule.consumer] == [destination]
     topic = source.topic or (destination if is_only and len(source.allowed_destinations) == 1 else "")
@@ -26,7 +29,10 @@ def choose_defaults(source: DeadLetterSource, destination: str) -> Choices:
 
 
 def build_key(conflict: str | None, origin: str, group: int) -> str:
-    """Messages that only name an exchange may have failed in any of its queues, so they are decided by cause."""
+    """Return the key for messages with this `origin_conflict`, origin and cause.
+
+    Messages that only name an exchange may have failed in any of its queues, so they are decided by cause.
+    """
     if conflict:
         return f"{ORIGIN}:{origin}"
     return f"{CAUSE}:{group}" if origin else NO_ORIGIN

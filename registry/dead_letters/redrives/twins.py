@@ -1,4 +1,7 @@
-"""Twins are dead letters of one NATS message that failed in several consumers. Sending one reaches all of them."""
+"""Twins are dead letters of one NATS message that failed in several consumers. Sending one reaches all of them.
+
+They share a `stream_position`. They have nothing to do with `twin_id`, which marks a possible duplicate.
+"""
 
 from collections.abc import Collection, Container, Sequence
 from datetime import datetime

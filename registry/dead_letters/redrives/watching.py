@@ -59,5 +59,6 @@ def _check_safely(job: RedriveJob, *, searches: bool) -> None:
 def _schedule_check(job: RedriveJob, started_at: datetime, unread_since: datetime | None) -> datetime:
     """Ask less often the longer a consumer is away, and the longer the broker takes to answer."""
     now = timezone.now()
+    # Three times as long as this check took, or a tenth of the time that the oldest message has waited.
     interval = max(MIN_INTERVAL, (now - started_at) * 3, (now - (unread_since or now)) / 10)
     return now + min(interval, MAX_INTERVAL_WHEN_ENDED if job.state in jobs.ENDED else MAX_INTERVAL)

@@ -1,4 +1,7 @@
-"""Controls the progress of a redrive from its first messages to all, and what makes it wait, stop or finish."""
+"""Controls the progress of a redrive from its first messages to all, and what makes it wait, stop or finish.
+
+`stop`, `keep_waiting`, `postpone` and `advance_when_idle` return 0, which their caller passes on as the number sent.
+"""
 
 from datetime import datetime, timedelta
 from typing import NamedTuple
