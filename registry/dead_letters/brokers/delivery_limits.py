@@ -12,7 +12,10 @@ UNREAD = "The queue's delivery limit can't be read, and RabbitMQ drops a message
 
 
 def find_hazard(queue: Mapping[str, Any], version: tuple[int, int] | None) -> str:
-    """Any limit is a hazard: a message's delivery count is only known once it is delivered, which is too late."""
+    """Return why a look at the queue might drop a message, or "".
+
+    Any limit is a hazard: a message's delivery count is only known once it is delivered, which is too late.
+    """
     if queue.get("type") == CLASSIC:
         return ""
     arguments = queue.get("arguments")

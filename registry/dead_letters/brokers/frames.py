@@ -19,6 +19,7 @@ METHOD, CONTENT = 1, 2
 """Frame types: a method call, or the properties of the message that follows."""
 DELIVER = pack(">HH", 60, 60)
 BEFORE_PROPERTIES = 12
+"""The bytes of a content frame before its property flags: the class, the weight and the size of the body."""
 HEADERS = "application_headers"
 SIZES = {"V": 0, "t": 1, "b": 1, "B": 1, "s": 2, "U": 2, "u": 2, "I": 4, "i": 4, "f": 4, "D": 5}
 SIZES |= {"L": 8, "l": 8, "d": 8, "T": 8}
@@ -60,6 +61,7 @@ def _strip_routing(payload: bytes) -> bytes:
     """Remove the exchange and routing key from a delivery. The sender chose them, so they may be unreadable, and they
     aren't needed.
     """
+    # Before them are the method (4 bytes), the consumer tag with its length, the delivery tag (8) and a flag (1).
     routing_offset = 5 + payload[4] + 9
     return payload[:routing_offset] + b"\0\0"
 

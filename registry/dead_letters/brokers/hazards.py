@@ -21,6 +21,6 @@ NO_HAZARD = Hazard(Answer.NO)
 
 
 def find_worst(hazards: Iterable[Hazard]) -> Hazard:
-    """What isn't known is worst, because nothing guards against it."""
+    """Return the worst hazard. What isn't known is worst, because nothing guards against it."""
     order = (Answer.NO, Answer.YES, Answer.UNKNOWN)
     return max(sorted(hazards), key=lambda hazard: (order.index(hazard.answer), bool(hazard.reason)), default=NO_HAZARD)

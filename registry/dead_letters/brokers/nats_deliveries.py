@@ -40,6 +40,7 @@ class Deliveries:
             return NEW_CONSUMER
         count_before, was_connected = counts_before[_identify(consumer)]
         delivery_count = self._count(consumer) - count_before
+        # If more deliveries were counted than later messages exist, this message is taken to be among them.
         later_count = self.stream["state"]["last_seq"] - int(message.position)
         if delivery_count > later_count:
             return ""

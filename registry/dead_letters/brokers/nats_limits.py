@@ -13,7 +13,7 @@ MAX_OVERHEAD = 64
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Those at which the stream deletes its oldest messages. 0 is no limit."""
+    """The limits at which a stream deletes its oldest messages. 0 is no limit."""
 
     name: str
     messages: int

@@ -2,6 +2,8 @@
 
 The counts include all other traffic, so they never show what became of one message. The counts before sending take the
 place of a message's position.
+
+A position is a text with an entry `HASH=ACKNOWLEDGED/DROPPED` for each queue, where HASH stands for the queue's name.
 """
 
 import zlib

@@ -43,6 +43,7 @@ class Router:
     place: QueueAddress
     management: Management
     may_name_queue: Callable[[str], bool]
+    """Whether a routing key may be the name of a queue."""
     may_write: Callable[[str, str], bool]
     """Whether the registry's user may publish to an exchange with a key."""
     _traces: dict[object, RouteTrace] = field(default_factory=dict)
@@ -72,7 +73,10 @@ class Router:
         return Route("", key, hidden_key=queue, change=change)
 
     def _may_be_queue(self, key: str, *, is_sending: bool) -> bool:
-        """A "no" only holds for previews. A queue that is declared after it would get a copy of each message."""
+        """Whether a queue may have this name.
+
+        A "no" is only reused for previews: a queue that is declared after it would get a copy of each message.
+        """
         last_answer = self._is_queue_by_key.get(key)
         if last_answer is None or (is_sending and not last_answer):
             self._is_queue_by_key[key] = self.may_name_queue(key)

@@ -16,8 +16,9 @@ MOVING_COMMANDS = ("xgroup|setid", "xgroup|destroy", "xgroup")
 @dataclass(frozen=True, slots=True)
 class GroupState:
     run: str
-    """A restart or a failover begins a new history of replication, also on a server without replicas."""
+    """The server's replication ID, which changes with a restart or a failover, also on a server without replicas."""
     move_count: int
+    """How many of the MOVING_COMMANDS the server has run since it started."""
     delivered_ids: Mapping[str, tuple[int, int]]
     """The last entry that each group of the stream has passed."""
 

@@ -23,6 +23,7 @@ def find_region(url: str) -> str:
 
 
 def _list_differences(resend: Resend) -> Iterator[Difference]:
+    # The attempt's number takes the first free attribute, and the ID the second.
     room = SQS_MAX_ATTRIBUTES - sum(not name.startswith(SQS_PREFIXES) for name, _ in resend.sent_headers)
     if room < 1:
         yield Difference(
