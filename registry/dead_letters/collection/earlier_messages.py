@@ -25,7 +25,10 @@ LETTER_IDS = ("wire_id", "ordering_key")
 
 
 def mask_all() -> None:
-    """Work for a few seconds. Sources come in random order, so that a large one doesn't hold up the others."""
+    """Mask credentials in the columns of earlier messages, for a few seconds.
+
+    Sources come in random order, so that a large one doesn't hold up the others.
+    """
     deadline = time.monotonic() + refreshing.MAX_RUN_S
     if source_id := _select_outdated().values_list("pk", flat=True).first():
         _mark_outdated(source_id)
@@ -42,7 +45,10 @@ def _select_outdated() -> QuerySet[DeadLetterSource]:
 
 @transaction.atomic
 def _mark_outdated(source_id: int) -> None:
-    """A migration can't mark the messages, because the earlier release's worker would read them by its own rules."""
+    """Mark the messages of a source with an older READING_VERSION to be checked and refreshed.
+
+    A migration can't mark the messages, because the earlier release's worker would read them by its own rules.
+    """
     source = _select_outdated().select_for_update(no_key=True).filter(pk=source_id).first()
     if source is None:
         return

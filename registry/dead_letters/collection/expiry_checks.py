@@ -1,4 +1,8 @@
-"""Asks the broker whether the queues in which messages expired dead-letter to their source."""
+"""Asks the broker whether the queues in which messages expired dead-letter to their source.
+
+In RabbitMQ's headers, an expiry that made the dead letter looks like the wait before a retry. It only counts as the
+reason and the origin once its queue is *confirmed*: known to dead-letter to the source.
+"""
 
 from collections.abc import Iterable
 from datetime import timedelta

@@ -102,6 +102,7 @@ def release(lease: SourceLease, error_text: str, *, through: datetime | None, pa
 
 
 def report_unexpected(error: Exception, source: DeadLetterSource) -> str:
+    """Log an error, and return a sentence for the source. Both leave out its text, which may contain a password."""
     kind, location = locate_error(error)
     log.error("%s while reading %s, at %s", kind, source.place, location)
     return f"{kind} while reading it. See the worker's log."

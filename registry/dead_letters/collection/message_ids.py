@@ -1,4 +1,7 @@
-"""Finds a message's ID where the SDKs find it without `id_from`. Both are tested against sdk/contract/ids.json."""
+"""Finds a message's ID where the SDKs look if a consumer doesn't name a place with `id_from`.
+
+This module and the SDKs are tested against sdk/contract/ids.json.
+"""
 
 import re
 from dataclasses import replace

@@ -1,4 +1,7 @@
-"""Recognizes messages that a redrive sent, and that failed again."""
+"""Recognizes messages that a redrive sent, and that failed again.
+
+A message *claims* an attempt if it has that attempt's number in its headers, or the ID of its Dramatiq task.
+"""
 
 from collections.abc import Collection, Sequence
 

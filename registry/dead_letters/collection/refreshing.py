@@ -184,6 +184,7 @@ def _list_replaceable_ids(letters: QuerySet[DeadLetter]) -> set[int]:
 
 
 def limit_size(letters: list[DeadLetter]) -> list[DeadLetter]:
+    """Return the first messages, up to the one with which their sizes reach MAX_BATCH_BYTES."""
     size = 0
     for index, letter in enumerate(letters):
         size += letter.size
