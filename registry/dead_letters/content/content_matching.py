@@ -26,7 +26,10 @@ class ContentMatcher:
         self.plain_part = max(_ESCAPED_OR_REFORMATTED.split(self.value), key=len)
 
     def examine(self, column_text: str, payload: DecodedPayload | None) -> bool | None:
-        """Return whether the message matches, or None if its body would be needed and can't be read."""
+        """Return whether the message matches, or None if its body would be needed and can't be read.
+
+        `column_text` is the text of its unencrypted columns, such as the error and the ID.
+        """
         if self.text in column_text.casefold() or (payload and self.matches(payload)):
             return True
         return False if payload and self.can_read(payload) else None

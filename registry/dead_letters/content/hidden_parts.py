@@ -33,6 +33,7 @@ _DATE_OR_JSON = re.compile(r'\d{4}-\d\d?-\d\d?(?:[T ][\d:.+Z-]+)?|\[?\s*\{\s*".*
 
 
 def choose_divisible(values: Iterable[str]) -> Iterator[str]:
+    """Yield the values that are split into parts, the shortest first, up to MAX_TOTAL_LENGTH in all."""
     room = MAX_TOTAL_LENGTH
     for value in sorted(values, key=lambda text: (len(text), text)):
         if room > 0 and not _DATE_OR_JSON.fullmatch(value):

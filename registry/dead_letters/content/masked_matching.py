@@ -1,4 +1,8 @@
-"""Compares a term with a value that is partly masked. Only the visible text is used. Pure functions."""
+"""Compares a term with a value that is partly masked. Only the visible text is used. Pure functions.
+
+Both sides can have gaps: the value where it is hidden, and a pattern at each star (ANY). A term without a value only
+asks whether the field exists.
+"""
 
 import re
 

@@ -1,4 +1,7 @@
-"""Encrypts and decrypts the payloads of messages (body, headers and key) with the key of their source."""
+"""Encrypts and decrypts the payloads of messages (body, headers and key) with the key of their source.
+
+`cipher.close` encrypts, and `cipher.open` decrypts. Their second argument binds the bytes to their place.
+"""
 
 import base64
 import json

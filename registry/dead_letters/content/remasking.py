@@ -26,8 +26,9 @@ WHERE letter.source_id = %s AND letter.ordering_key = renamed.was
 
 
 def hide_newly_masked(source: DeadLetterSource, before: Mapping[str, Any]) -> None:
-    """Remove values from the stored clear-text columns of earlier messages, if the source hides them from this change
-    on.
+    """Remove from the clear-text columns of stored messages the values that the source hides from this change on.
+
+    `before` has the source's `masked` and `searchable` from before the change.
     """
     if removed_names := sorted(set(before["searchable"]) - set(source.searchable)):
         remaining_facts = Func(

@@ -71,6 +71,7 @@ def _list_encoded(raw: bytes) -> Iterator[str]:
         return
     yield from (raw.hex(), raw.hex(" "), raw.hex("-"), raw.hex(":"))
     numbers = str(list(raw))[1:-1]
+    # Java prints bytes as signed numbers.
     yield numbers if raw.isascii() else ", ".join(map(str, memoryview(raw).cast("b")))
     yield from (numbers.replace(",", ""), numbers.replace(" ", ""))
     texts = [base64.b64encode(raw).decode()]

@@ -1,4 +1,8 @@
-"""Decides whether a message matches the terms of a search. A masked value never decides. Pure functions."""
+"""Decides whether a message matches the terms of a search. A masked value never decides. Pure functions.
+
+Answers are True, False, or None for "can't be known". `column_text` is the text of a message's unencrypted columns,
+such as the error and the ID. An *exclusion* is a negated term.
+"""
 
 import re
 from collections.abc import Callable
