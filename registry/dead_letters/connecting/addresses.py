@@ -39,7 +39,7 @@ class Address:
         return Path(unquote(self.path)) if self.scheme == SOCKET else None
 
     def to_url(self, doors: Iterable[Endpoint], login: str = "", **more: str) -> str:
-        """Return the address with these hosts."""
+        """Return the address with `doors` as its hosts, and `more` as further options. `login` ends in @."""
         path = quote(str(self.socket)) if self.socket else self.path
         options = urlencode({**self.options, **more})
         hosts = ",".join(str(endpoint) for endpoint in doors)

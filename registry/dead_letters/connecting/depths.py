@@ -37,6 +37,7 @@ def _count(source: DeadLetterSource) -> bool:
     except Exception as error:
         error_text = report_unexpected(error, source)
     now = timezone.now()
+    # `trouble` is what pages show: the error of collecting, or else that of counting.
     error_text = truncate(error_text, 500)
     fields = {"looked_at": now, "count_trouble": error_text, "open_since": select_open_since()}
     if source.reads:

@@ -62,7 +62,10 @@ class QueueFinder:
         return ""
 
     def list_queues_behind(self, origin: str) -> list[str]:
-        """Some libraries call an exchange or a routing key their topic. Return its queues, unless it is a queue."""
+        """Return the queues behind an origin that is no queue itself.
+
+        Some libraries call an exchange or a routing key their topic.
+        """
         if not BROKERS[self.source.broker.kind].has_management_api or origin in self.listed_places:
             return []
         named_queues = [name for name in self.listed_places if name.startswith(f"{origin}_")]
@@ -77,6 +80,7 @@ class QueueFinder:
 
     @cached_property
     def failure_origins(self) -> list[str]:
+        """The queues whose failed messages the broker moves to the source."""
         try:
             with connections.open(self.source.broker, self.source.place, self.source.place_kind) as client:
                 return client.list_failure_origins()

@@ -125,6 +125,7 @@ def _load_routing_keys(route: Route, letters: QuerySet[DeadLetter]) -> set[str] 
 
 
 def _count_foreign(reader: str, counts: list[tuple[str, int]], topic: str) -> int:
+    """Count the messages that aren't known to have failed in this reader. `counts` are by consumer."""
     return sum(count for consumer, count in counts if not is_reader(consumer, reader, topic))
 
 
