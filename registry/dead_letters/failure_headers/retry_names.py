@@ -6,6 +6,7 @@ RETRY_PART = re.compile(
     r"(?:^|[._-])(?:retry|retries|wait|delay|backoff|dlt|dlq)(?:[._-]?\d{1,12}(?:ms|sec|min|s|m|h)?){0,3}(?=$|[._-])",
     re.IGNORECASE,
 )
+"""The part of a name that marks a retry or dead-letter topic, such as -retry-1000 or .dlq."""
 
 
 def strip_retry(name: str) -> str:
