@@ -57,6 +57,7 @@ def reopen(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Pe
     keys -= duplicate_keys
     was_sent = Q(state=State.PRESUMED_RESOLVED) | Q(is_result_unknown=True)
     sent_letters = DeadLetter.objects.filter(was_sent, source=source, pk__in=keys).order_by("pk")
+    # Messages that were already sent can only be reopened while their content is stored.
     sent_keys = set(sent_letters.select_for_update(no_key=True).values_list("pk", flat=True))
     deleted_keys = sent_keys - set(Payload.objects.filter(letter__in=sent_keys).values_list("letter", flat=True))
     if deleted_keys and deleted_keys == keys:
@@ -234,6 +235,7 @@ def _move_letters(
     reason: str,
     by: Person,
 ) -> int:
+    """Move those messages that are in `from_states`, log an event of this `kind`, and return how many moved."""
     reason = _validate_reason(reason, by)
     locks.lock_owner(source)
     letters = DeadLetter.objects.filter(source=source, pk__in=set(keys)).order_by("pk")

@@ -23,7 +23,10 @@ class Advice:
 def advise(
     *, open_count: int, quiet_for: timedelta, clause: Clause | None, fails_schema: bool, is_time_known: bool = True
 ) -> Advice:
-    """Recommend an action for the open messages of one cause, by its last failure, the design and their schema."""
+    """Recommend an action for the open messages of one cause, by its last failure, the design and their schema.
+
+    `quiet_for` is the time since the last failure. `clause` is the row of the design's error table for this error.
+    """
     if not open_count:
         return Advice("nothing", "Nothing to do", "No message of this cause is open.")
     if clause and clause.action == "skip_as_duplicate":

@@ -72,6 +72,7 @@ def add_to_counts(letters: Sequence[DeadLetter]) -> None:
 
 def move_to_groups(source: DeadLetterSource, letters: Sequence[DeadLetter], groups: Sequence[DeadLetterGroup]) -> None:
     """Move stored messages to these unsaved groups. The source must be locked."""
+    # The times of a group's first and last failure, which end each row, stay as they are.
     _execute_for_rows(SUBTRACT_FROM_GROUPS, [row[:3] for row in _summarize_groups(letters)])
     _execute_for_rows(SUBTRACT_FROM_HOURS, _summarize_hours(letters))
     for letter, group in zip(letters, groups, strict=True):

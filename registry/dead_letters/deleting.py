@@ -1,4 +1,4 @@
-"""Deletes messages and redrives that were closed long ago. Only the owner of the tables can."""
+"""Deletes messages and redrives that were closed long ago. Only the database role that owns the tables can."""
 
 from datetime import datetime
 from typing import Any
@@ -72,6 +72,7 @@ def _delete_letters(source: DeadLetterSource, originals: QuerySet[DeadLetter]) -
 
 
 def _allow_deleting() -> None:
+    """Tell the database's triggers, which otherwise refuse it, that this transaction deletes on purpose."""
     with connection.cursor() as cursor:
         cursor.execute("SET LOCAL registry.deleting = 'letters'")
 

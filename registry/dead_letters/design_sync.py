@@ -12,7 +12,10 @@ from registry.models import DeadLetterSource
 
 
 def sync(source: DeadLetterSource) -> None:
-    """Masks are only added: stored messages still contain a field that a later version drops."""
+    """Add the design's masks, and have unread bodies decoded again if its schemas have changed.
+
+    Masks are only added: stored messages still contain a field that a later version drops.
+    """
     record = get_served_design(source)
     if new_names := [name for name in list_designed_masks(source) if name not in source.masked]:
         sources.add_masks(source, new_names)

@@ -68,7 +68,7 @@ def confirm_used(job: RedriveJob, *, approver: Person) -> None:
 
 @transaction.atomic
 def remove(destination: SourceDestination, *, by: Person) -> None:
-    """A redrive to a topic that is no longer allowed pauses within seconds."""
+    """Remove a destination. A redrive to a topic that is no longer allowed pauses within seconds."""
     source = sources.lock_source(destination.source)
     permissions.require_source_keeper(by, source.owner)
     deleted_count, _ = source.destinations.filter(pk=destination.pk).delete()

@@ -38,7 +38,10 @@ def load_twins(letters: Iterable[DeadLetter]) -> dict[int, Twin]:
 
 
 def build_discardable_condition() -> Q:
-    """A possible duplicate may be the last copy, unless its twin is open or done."""
+    """Select the messages that may be discarded.
+
+    A possible duplicate may be the last copy, unless its twin is open or done.
+    """
     is_twin = Q(pk=OuterRef("twin_id")) | Q(root=OuterRef("twin_id")) | Q(root=OuterRef("root"))
     is_safe = IS_UNDECIDED | Q(state__in=(State.RESOLVED, State.PRESUMED_RESOLVED))
     return ~IS_POSSIBLE_DUPLICATE | Q(Exists(DeadLetter.objects.filter(is_twin, is_safe, twin_id=None)))

@@ -1,4 +1,8 @@
-"""Each failure of a message is a dead letter. The latest one stands for the message."""
+"""Each failure of a message is a dead letter. The latest one stands for the message.
+
+A failure's `parent` is the dead letter whose redrive failed again as this one, and its `root` is the first of the
+chain.
+"""
 
 from collections.abc import Collection, Iterable
 

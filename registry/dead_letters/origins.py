@@ -2,6 +2,8 @@
 
 Headers can stop a message, choose among the allowed destinations, and choose its routing key or partition there. They
 never add a destination.
+
+A *hop* is a place in which the message failed, according to its headers. The most reliable hop comes first.
 """
 
 import re
@@ -72,6 +74,7 @@ def choose_destination(
     place = next((hop.name for hop in hops if hop.name and hop.name != default.place), "")
     if not place:
         return Origin()
+    # No destination fits, or several fit equally well.
     return Origin(f"{place} (consumer {consumer})" if consumer else place)
 
 
@@ -115,6 +118,7 @@ def _list_route_names(hop: Hop) -> list[str]:
 
 
 def send_to(hops: Sequence[Hop], destination: Destination, *, conflict: str | None) -> Origin:
+    """Return the origin for a destination that is already chosen, with its routing key or partition there."""
     origin = compare_origin(hops, destination)
     if origin.partition is None:
         # Retry topics keep the partition of the topic that they serve.
@@ -125,6 +129,7 @@ def send_to(hops: Sequence[Hop], destination: Destination, *, conflict: str | No
 
 
 def compare_origin(hops: Sequence[Hop], destination: Destination) -> Origin:
+    """Return whether the message failed in this destination, with its routing key or partition there."""
     if destination.is_exchange:
         return replace(_compare_with_exchange(hops, destination), rejected_in=_find_rejecting_queue(hops))
     if BROKERS[destination.broker_kind].has_subjects and hops and _contains_subject(destination.topic, hops[0]):

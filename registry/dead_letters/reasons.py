@@ -2,6 +2,9 @@
 
 In a source with masks, these are the values of all stored messages. Otherwise, they are the credentials of its own.
 `registry.audit.letter_reasons` decides who reads them.
+
+Comparing a reason with a message records the spans of its text that quote a masked value. It goes through the messages
+by key, and `compared_up_to` is the last one done.
 """
 
 import secrets
@@ -110,13 +113,13 @@ def compare_before_deletion(source: DeadLetterSource, letter_ids: Collection[int
 
 
 def _select_due() -> QuerySet[LetterReason]:
-    """A redrive has a total once it has selected its messages."""
+    """Select the reasons that can be compared now. That of a redrive waits until the redrive has its messages."""
     selecting = RedriveJob.objects.under_way().filter(pk=OuterRef("redrive_id"), total=0)
     return LetterReason.objects.filter(~Exists(selecting), state=State.WAITING)
 
 
 def _select_remaining(reason: LetterReason) -> QuerySet[DeadLetter]:
-    """A message without content was compared before that was deleted."""
+    """Select the messages that are left to compare. One without content was compared before that was deleted."""
     letters = DeadLetter.objects.filter(pk__gt=reason.compared_up_to, payload__isnull=False).order_by("pk")
     if reason.source.masked:
         return letters.filter(source=reason.source_id)

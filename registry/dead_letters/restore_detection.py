@@ -1,4 +1,7 @@
-"""Detects whether the database was restored from a backup, and so lacks redrives that happened since."""
+"""Detects whether the database was restored from a backup, and so lacks redrives that happened since.
+
+The *mark* is a text of PostgreSQL's internal IDs, which differ in a restored copy.
+"""
 
 import logging
 

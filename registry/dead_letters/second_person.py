@@ -28,7 +28,10 @@ COUNTED_TIME = timedelta(days=1)
 def explain_for_redrive(
     routes: Sequence[Route], sending: int, edited: int, *, by: Person, exclude_job: RedriveJob | None = None
 ) -> str:
-    """Return why a second user must approve this redrive, or "" if none is needed."""
+    """Return why a second user must approve this redrive, or "" if none is needed.
+
+    `sending` is the number of its messages, and `edited` how many of them are edited.
+    """
     source = routes[0].source
     environment = source.broker.environment
     if (fixed_reason := _explain_fixed_rule(environment)) is not None:
@@ -62,7 +65,7 @@ def explain_for_discard(source: DeadLetterSource, count: int, *, by: Person) -> 
 
 
 def _explain_fixed_rule(environment: Environment) -> str | None:
-    """Return None if the answer depends on the messages."""
+    """Return the reason if a second person is always needed, "" if never, and None if the messages decide."""
     rule = environment.second_person
     if rule == Rule.ALWAYS:
         return f"{environment.name} always asks for one"

@@ -17,13 +17,24 @@ from registry.monitoring.server_readings import QUEUE_READING_LASTS
 from registry.support.shortening import shorten
 
 MAX_SOURCES = 200
+"""A cheap query chooses up to so many candidates. Their exact states are then counted a few at a time."""
 COUNTED_AT_ONCE = 10
 _IS_OWNER = f"""EXISTS (
     SELECT FROM {OWNERS} WHERE (integration_id, environment_id) = ({{}}, {{}}) AND team_slug IN {{}})"""
+"""Whether an integration, in an environment, has one of some teams among its owners.
+
+OWNERS is a subquery with a row for each team that owns a part of an integration there. `build_condition` fills each {}
+with its next argument.
+"""
 _IS_CANDIDATE = f"""{{}} IN (
     SELECT source.id FROM registry_deadlettersource source JOIN registry_broker broker ON broker.id = source.broker_id
     WHERE source.open_since IS NOT NULL
         OR source.mode <> 'counts' AND source.is_active AND broker.is_active AND {MAY_NEED_ATTENTION})"""  # noqa: S608
+"""Whether a source has undecided messages, or is read and may have a problem.
+
+MAY_NEED_ATTENTION tests the row `source` for signs such as an error, a backlog or a stuck redrive. It brings a second
+{}: the time since which the source should have been read.
+"""
 
 
 def iter_urgent(by: Person, *, only_own: bool) -> Iterator[tuple[Any, QueueState]]:
@@ -58,6 +69,7 @@ def _list_candidates(by: Person, *, only_own: bool) -> list[Any]:
     if only_own:
         sources = sources.filter(is_mine=True)
     oldest = DeadLetter.objects.filter(source=OuterRef("pk"), died_at=OuterRef("since"))
+    # A message that doesn't say when it failed may have the time of its collection instead.
     sources = sources.annotate(is_since_collection=Exists(oldest.filter(harvested_at=F("died_at"))))
     owner_fields = ("integration__name", "integration__slug", "team__name", "team__slug")
     sources = sources.only("place", "created_at", *owner_fields, "broker__environment__name")

@@ -1,6 +1,9 @@
 """Makes bodies readable: removes compression, binary formats and character sets, and applies them to edits again.
 
 Only what people see, search and mask is decoded. The original bytes are stored and sent. No I/O.
+
+Each encoding that is removed leaves a *layer*, which can apply it again. A *frame* is the ID of a schema, together with
+the bytes that were written with it.
 """
 
 from dataclasses import dataclass, field, replace

@@ -52,6 +52,7 @@ class EditDiff:
     headers: tuple[HeaderChange, ...]
     body: BodyChange
     before: str = ""
+    """The displayed bodies are only set if `body` is "changed"."""
     after: str = ""
     language: str = ""
     """"json", or "" for any other text."""

@@ -1,4 +1,8 @@
-"""Replaces the masks in an edited body by the hidden values, each in its original place. Other masks are refused."""
+"""Replaces the masks in an edited body by the hidden values, each in its original place. Other masks are refused.
+
+A "mask" here is the five dots (HIDDEN) that the form shows for a value. Dots are *lost* if it is unclear which value
+they stand for, and *altered* if the user has changed them. `steps` is the path to a value.
+"""
 
 from collections.abc import Iterator
 from typing import Any
