@@ -42,6 +42,7 @@ SELECTOR_FIELDS = (
     *("error_class", "event_type", "origin", "consumer", "ordering_key", "wire_id", "assignee"),
     *("q", "body", "age", "since", "until"),
 )
+# The allowed values of each query parameter. () allows any.
 FILTERS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("state", "group", "fact", *SELECTOR_FIELDS, "cursor", "size"), ()),
     "state": tuple(DeadLetter.State.values),
@@ -238,6 +239,7 @@ class RedriveDetail(Endpoint):
         """Start, approve, pause, resume or cancel a redrive, change its rate, or end its wait for the consumer."""
         by = get_person(request)
         job = get_redrive(key)
+        # This is only a first check. Each action checks its own right.
         permissions.require_redrive_canceller(by, job)
         body = bodies.parse_body(request, shapes.RedriveAct)
         if body.act == "change_rate":

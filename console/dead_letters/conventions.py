@@ -1,4 +1,7 @@
-"""Where a team's own code describes a failure, with a preview on stored messages."""
+"""Where a team's own code describes a failure, with a preview on stored messages.
+
+These settings are the source's *conventions*, which pages call its header mapping.
+"""
 
 from copy import copy
 from dataclasses import dataclass

@@ -124,6 +124,7 @@ def repair_field(request: PageRequest, source: int) -> HttpResponse:
 
 
 def _list_mismatched(source: DeadLetterSource) -> list[str]:
+    """Return the Redis streams that would get the body in another field than the source reads it from."""
     if not BROKERS[source.broker.kind].has_free_kinds or source.original_message_field:
         return []
     return [topic for topic, kind in Proposer(source).kinds.items() if moves_body(source.place_kind, kind, ())]

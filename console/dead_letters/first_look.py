@@ -1,4 +1,8 @@
-"""The first look at dead letters: a broker's list of queues, a look into one, and a design from what was seen."""
+"""The first look at dead letters: a broker's list of queues, a look into one, and a design from what was seen.
+
+A *look* reads the first messages of a queue and puts them back, without storing them. To *take over* a queue is to
+remove its messages from now on, and store them. `first_look` in the code below is the module of `collection`.
+"""
 
 from http import HTTPStatus
 from typing import Any
@@ -87,6 +91,7 @@ class QueueForm(forms.Form):
         return clean_param(typed_name or self.data.get("listed", "").partition(":")[2], max_length=300)
 
     def get_owner(self) -> DesignedTopic | Team | str:
+        """Return the design's topic or the team that will own the source. A text is the name of a new team."""
         if len(self.topics) == 1:
             return self.topics[0]
         owner: DesignedTopic | Team | str = self.cleaned_data["design" if self.topics else "team"]
@@ -120,6 +125,7 @@ def pick_queue(request: PageRequest, key: int) -> HttpResponse:
 @never_cache
 @require_POST
 def pick_and_take_over(request: PageRequest, key: int) -> HttpResponse:
+    """Like `pick_queue`, and take the queue over at once."""
     return _handle_queue(request, key, takes_over=True)
 
 
@@ -166,6 +172,7 @@ def look(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
     permissions.require_looker(by, letter_source.owner)
+    # A source's keepers may change its settings, which taking it over does.
     may_keep = permissions.may_manage_sources(by, letter_source.owner)
     context: dict[str, Any] = {
         "source": letter_source,
@@ -236,11 +243,14 @@ def _list_queues(broker: Broker, text: str) -> dict[str, Any]:
 
 
 def _show_messages(source: DeadLetterSource, by: Person, *, takes_over: bool) -> HttpResponse:
+    """Take the queue over if that was asked for, and redirect to where its messages are shown."""
+    # `can_look` means that it is a queue whose messages are only counted so far.
     if takes_over and first_look.can_look(source):
         first_look.take_over(source, by=by)
     elif first_look.can_look(source) and permissions.may_read_messages(by, source.pk):
         # The form said what a look changes, so the browser repeats its POST request there.
         return redirect("source-look", source.pk, preserve_request=True)
+    # With `added`, the queue's page proposes as destinations the queues that dead-letter to this one.
     if permissions.may_manage_sources(by, source.owner) and destinations.propose(source):
         return redirect(reverse("source", args=[source.pk], query={"added": 1}))
     return redirect("source", source.pk)

@@ -104,6 +104,7 @@ def accept_duplicate(request: PageRequest, dead_letter: DeadLetter, typed: FormD
 
 @_letter_action(ActionForm)
 def restore_first(request: PageRequest, dead_letter: DeadLetter, typed: FormData) -> HttpResponse:
+    """Save the message as it first failed as an edit, and open the dialog of a redrive."""
     edits.restore_first(dead_letter, by=get_user(request))
     return _lead_to_dialog(request, dead_letter)
 

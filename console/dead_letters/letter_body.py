@@ -30,7 +30,10 @@ class Reveals:
         return self.chosen_path.startswith(masking.BODY)
 
     def draw(self, path: str) -> SafeString:
-        """Return the revealed value, or the link. Its word comes from CSS, so that a copied body stays valid."""
+        """Return the revealed value, or the link that reveals it.
+
+        The link's word comes from CSS, so that a copied body stays valid.
+        """
         if path == self.chosen_path and self.value is not None:
             return format_html(
                 '<mark class="revealed" tabindex="-1" data-takes-focus>{}</mark>', visible_text.make_visible(self.value)

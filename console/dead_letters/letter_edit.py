@@ -37,7 +37,9 @@ class FormRow:
     name: str
     value: str
     fixed_because: str = ""
+    """Why the value can't be edited, or ""."""
     is_locked: bool = False
+    """Whether the header can't be removed either."""
     is_new: bool = False
     is_left_out: bool = False
 
@@ -59,7 +61,9 @@ class EditForm(ActionForm):
     reason = TextField()
     is_new_event = TextField()
     base = NumberField()
+    """The key of the edit that the form started from."""
     seen = NumberField()
+    """The key of the newest edit that the user has seen. In both, `edits.ORIGINAL` stands for no edit."""
 
 
 @never_cache

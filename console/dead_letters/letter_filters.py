@@ -55,6 +55,7 @@ class LetterFilters:
     selected: tuple[str, ...] = ()
     """The numbers of the selected messages. If empty, all matching messages are meant."""
     place: Mapping[str, str] = field(default_factory=dict)
+    """The parameters of PLACE. They have nothing to do with a source's place."""
 
     @classmethod
     def from_query(cls, query: QueryDict, source: DeadLetterSource) -> LetterFilters:
@@ -78,7 +79,7 @@ class LetterFilters:
         return replace(self, texts={**self.texts, **texts}, place={})
 
     def narrow_to_selection(self) -> LetterFilters:
-        """An action on selected messages means just these. The other filters only lead back to the page."""
+        """Return the filters for an action: only the selected messages, if there are any."""
         return replace(self, texts=dict.fromkeys(self.texts, ""), facts={}) if self.selected else self
 
     def build_url(self, source: DeadLetterSource) -> str:

@@ -31,6 +31,7 @@ OPENING_TEXTS: Mapping[str, str] = {
     State.ARCHIVED: "reopened",
     State.PRESUMED_RESOLVED: "reopened",
 }
+"""The words for a change to OPEN, by the state before it."""
 OUTCOMES: Mapping[str, str] = {
     AttemptState.CLAIMED: "being sent",
     AttemptState.CONFIRMED: "its broker confirmed it",

@@ -14,12 +14,14 @@ def describe_names(names: list[str], place: str = "the latest messages") -> str:
 
 
 def describe_unmatched(source: DeadLetterSource, by: Person) -> str:
+    """Warn of masks that name no field or header of the latest messages."""
     if not source.masked or not permissions.may_read_messages(by, source.pk):
         return ""
     return describe_names(mask_check.check_latest(source) or [])
 
 
 def describe_unchecked(source: DeadLetterSource, old_masks: list[str], by: Person) -> str:
+    """Warn if masks were added that couldn't be compared with any message."""
     if set(source.masked) <= set(old_masks):
         return ""
     if not permissions.may_read_messages(by, source.pk):

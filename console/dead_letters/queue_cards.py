@@ -46,6 +46,7 @@ class FieldCards:
     varied: list[Card]
     common: list[Card]
     read_count: int
+    """The number of messages whose content was read for the cards."""
 
 
 def build(source: DeadLetterSource, sample: list[DeadLetter], filters: LetterFilters) -> FieldCards:
@@ -82,6 +83,7 @@ def list_shared_fields(messages: ReadLetters) -> list[SharedField]:
 
 
 def _repeats_column(field: SharedField, column: str, messages: ReadLetters) -> bool:
+    """Whether the field, wherever it has a value, only repeats this column of the dead letter."""
     for letter, message in messages.items():
         if message.values.get(field.path) and message.values[field.path] != [getattr(letter, column)]:
             return False

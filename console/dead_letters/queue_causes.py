@@ -28,7 +28,9 @@ class Cause:
     trend: SafeString
     is_time_known: bool
     clause: Clause | None
+    """The row of the design's error table that is about this error."""
     has_namesake: bool
+    """Whether another listed cause has the same title."""
 
 
 def build_causes(source: DeadLetterSource, matches: list[Match], filters: LetterFilters) -> list[Cause]:

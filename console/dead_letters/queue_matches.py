@@ -37,6 +37,7 @@ class Matches:
     search: LetterSearch | None = None
     notes: search_notes.SearchNotes | None = None
     unindexed_count: int = 0
+    """The number of messages that a filter by searchable fields can't find, because their fields aren't read."""
     problems: list[Problem] = field(default_factory=list)
 
     @property
@@ -86,6 +87,7 @@ def load_sample(matches: list[Match]) -> list[DeadLetter]:
 
 
 def _select_parts(letters: DeadLetterQuerySet, filters: LetterFilters) -> list[DeadLetterQuerySet]:
+    """Return one query for each part of the chosen status, so that an index has each in order."""
     newest_first = letters.order_by("-died_at", "-pk")
     return [newest_first.filter(condition) for condition in statuses.list_conditions(filters.state)]
 

@@ -170,7 +170,7 @@ def _describe_fields(
 def _load_all_causes(
     request: PageRequest, source: DeadLetterSource, filters: LetterFilters, matches: queue_matches.Matches
 ) -> queue_matches.Matches:
-    """The other causes stay in sight while one is chosen."""
+    """Return the matches without the filter by cause, so that the other causes stay in sight while one is chosen."""
     if filters.group_id is None:
         return matches
     return queue_matches.load(source, filters.change(group=""), get_user(request), None)

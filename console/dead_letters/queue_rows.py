@@ -161,7 +161,7 @@ def _join_values(message: VisibleFields, path: str) -> str:
 def _mask_note(
     source: DeadLetterSource, letter: DeadLetter, note: LetterNote | None, fields: dict[int, VisibleFields]
 ) -> str:
-    """A note may quote a masked value of the failure at which it was written."""
+    """Return the note's text without the masked values of this failure, and of the one at which it was written."""
     if note is None:
         return ""
     text = note.text

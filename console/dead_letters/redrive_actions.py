@@ -1,4 +1,8 @@
-"""The actions on the page of a redrive. Each returns the message that confirms it."""
+"""The actions on the page of a redrive. Each returns the message that confirms it.
+
+The delivery of a message is *uncertain* if the broker may or may not have it. Its result is *unknown* if it was
+delivered, but nothing shows that it was processed.
+"""
 
 from collections.abc import Callable
 from functools import wraps

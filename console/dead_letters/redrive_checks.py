@@ -19,7 +19,7 @@ class CheckRow:
 
     @property
     def is_spelled_out(self) -> bool:
-        """The button accepts a risk, so its reason has to be in sight."""
+        """Whether the detail is shown at once. The button accepts a risk, so its reason has to be in sight."""
         return self.check.mark == "broken" or self.check.code in (LOST_FAILURES, "edited")
 
 
@@ -29,6 +29,7 @@ class CheckList:
     unknown: list[CheckRow]
     passed: list[CheckRow]
     names_topics: bool
+    """Whether rows say which destinations they are about, because there are several."""
 
     @property
     def unknown_text(self) -> str:

@@ -20,6 +20,7 @@ class Stop:
 def describe_route(plan: Plan) -> str:
     """`orders.dead → orders → billing`. With several destinations, say how many messages each gets."""
     parts = plan.ready_parts or [part for part in plan.parts if part.tallies]
+    # Each part is the plan for one destination.
     if len(parts) > 1:
         return f"{plan.source.place} → {', '.join(f'{part.sending:,} to {part.topic}' for part in parts)}"
     names = [plan.source.place]

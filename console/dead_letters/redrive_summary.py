@@ -14,6 +14,7 @@ MAX_ERRORS = 5
 class SelectedError:
     title: str
     count: int
+    """How many messages of the sample have this cause."""
     example: RedriveItem | None
     excerpt: str
 

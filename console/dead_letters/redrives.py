@@ -124,6 +124,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     awaits_approval = job.state == RedriveJob.State.AWAITING_APPROVAL
     may_redrive = permissions.may_redrive(by)
     may_read = may_redrive or permissions.may_read_messages(by, job.source_id)
+    # "Second" stands for the second person, who approves a redrive.
     may_second = not is_over and permissions.may_approve_redrive(by, job)
     allowed = {
         "may_start": may_redrive and job.state == RedriveJob.State.DRAFT and by.pk == job.requested_by_id,
@@ -135,6 +136,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     }
     may_answer = allowed["may_resume"] or allowed["may_skip_wait"]
     return allowed | {
+        # A job's `question` says why it needs a person. Resuming or skipping the wait answers it.
         "has_answers": bool(job.question) and may_answer and request.GET.get("actions") != "all",
         "job": job,
         "is_unattended": not is_over and not redrive_notices.is_attended(job),

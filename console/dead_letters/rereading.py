@@ -1,4 +1,7 @@
-"""The page that stands in for the dialog of a redrive while its messages are being reread."""
+"""The page that stands in for the dialog of a redrive while its messages are being reread.
+
+After a change of a source's settings, its messages are *stale* until their cause and destination were computed anew.
+"""
 
 from http import HTTPStatus
 
@@ -22,6 +25,7 @@ def hold_dialog(
     # Any message may still join the selected cause.
     is_cause_changing = bool(selector.group) and source.is_regrouping
     letters = source.letters.all() if is_cause_changing else selector.select(source).of_state(DeadLetter.State.OPEN)
+    # `catch_up` refreshes a few messages at once, and returns whether stale ones remain.
     is_stale = refreshing.catch_up(source, letters) or is_cause_changing
     if not is_stale and not is_polling:
         return None

@@ -1,4 +1,8 @@
-"""The dialog that shows the plan of a redrive, and starts it."""
+"""The dialog that shows the plan of a redrive, and starts it.
+
+The form sends back what the dialog showed, so that nothing else is sent. A *question* asks where messages go that have
+no destination, or may have a better one. `may_accept` says that the user may add a destination as the answer.
+"""
 
 from dataclasses import replace
 from http import HTTPStatus
@@ -50,12 +54,16 @@ FORM_FIELDS = ("reason", "rate_per_minute", "stop_percent", "limit")
 class RetryForm(ActionForm):
     idempotency_key = TextField()
     seen = NumberField()
+    """The number of messages that the dialog showed: see `_count_seen`."""
     newest = NumberField()
+    """The key of the newest message that it included."""
     shown_at = LineField()
     newest_edit = NumberField()
     repair = TextField()
+    """The Redis stream whose body field `repair_field` corrects."""
     destination = TextListField()
     warned = TextListField()
+    """The destinations for which it warned that a second failure may be lost."""
     reason = LineField()
     rate_per_minute = LineField()
     limit = LineField()
@@ -137,6 +145,7 @@ def _handle(request: PageRequest, source: int, *, sends: bool) -> HttpResponse:
     status: int = HTTPStatus.OK
     if sends:
         try:
+            # This only validates the limit.
             Selector.read({"limit": parse_rate(typed["limit"])})
             _require_as_seen(plan, questions, typed, newest_edit)
             job = _start(plan, questions, typed, by)
@@ -253,7 +262,10 @@ def _answer(questions: list[Question], request: PageRequest, typed: FormData, *,
 
 
 def _count_seen(plan: Plan, questions: list[Question]) -> int:
-    """Answering a question doesn't change this number, so that one click can answer it and send."""
+    """Count the messages that are sent, and those that only lack an answer.
+
+    Answering a question doesn't change this number, so that one click can answer it and send.
+    """
     return plan.sending + sum(question.letters for question in questions if not (question.answer or question.fallback))
 
 
@@ -291,6 +303,7 @@ def _start(plan: Plan, questions: list[Question], typed: FormData, by: Person) -
         reason=typed["reason"] or letter_reasons.NO_REASON,
         idempotency_key=typed["idempotency_key"],
         stop_percent=parse_number(typed["stop_percent"]) or 0,
+        # `_require_as_seen` has checked that the user saw the warning.
         accepts_lost_failures=True,
         consumer_groups=_choose_groups(plan, typed),
         starts=True,

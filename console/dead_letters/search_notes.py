@@ -1,4 +1,8 @@
-"""Says how a search was understood, on a queue's page and in the dialogs of its actions."""
+"""Says how a search was understood, on a queue's page and in the dialogs of its actions.
+
+An *exclusion* is a negated term, such as `-timeout`. A term is *idle* if it is an exclusion that kept no message out,
+or any other term of a finished search without matches.
+"""
 
 import re
 from dataclasses import dataclass, replace
@@ -14,20 +18,27 @@ from registry.models import DeadLetterSource, LetterSearch
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SearchNotes:
     meaning: str
+    """The search as a sentence."""
     idle_exclusions: list[str]
     """The exclusions that excluded nothing."""
     missing_fields: list[str]
+    """The fields that the search names, and that no message visibly has."""
     prefix_search: str
     """A term that may have been meant as the beginning of a value, with its star."""
     plain_labels: list[str]
+    """Words such as `tenant:` that were searched as text and not as a field, if nothing was found."""
     plain_operators: list[str]
+    """The words "and", "or" and "not" that were searched as text and not as operators."""
     skips_masked_text: bool
+    """Whether a term looks for text anywhere in a message, although the source hides some of it."""
     undecided_count: int
+    """The messages that aren't listed, because whether they match depends on something masked or unreadable."""
     doubtful_count: int
-    """The matches that actions leave out."""
+    """The messages that are listed, although a mask may hide what the search excludes. Actions leave them out."""
 
 
 def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | None, states: Q) -> SearchNotes | None:
+    """Return the notes about the messages in `states`, or None without a search."""
     if not (selector.search and search):
         return None
     parsed = search_parsing.parse_with_doubts(selector.search)
@@ -46,6 +57,7 @@ def build(source: DeadLetterSource, selector: Selector, search: LetterSearch | N
     ]
     missing_fields = []
     for term in terms:
+        # `db:5432` and `db: down` may quote an error, so they only count as a missing field if the term is idle.
         may_be_text = term.may_be_text or Term(f"{term.field}:") in terms
         if is_done and term.field and term.field not in seen_fields and (term in idle_terms or not may_be_text):
             missing_fields.append(term.field)

@@ -23,7 +23,10 @@ def lead_to_queue(request: PageRequest, source: DeadLetterSource, filters: Lette
 
 
 def _has_lost_messages(group: DeadLetterGroup) -> bool:
-    """Messages without content can't be regrouped, so they may stay behind while the others are in a namesake."""
+    """Whether the cause is empty, or only has leftovers while another cause with the same error has open messages.
+
+    Messages without content can't be regrouped, so they may stay behind.
+    """
     if not group.letters:
         return True
     letters = DeadLetter.objects.filter(group=group)

@@ -1,4 +1,8 @@
-"""The seven states that people see. The database and the API have twelve, which a note tells apart."""
+"""The seven states that people see. The database and the API have twelve, which a note tells apart.
+
+PARKED has three meanings: a possible duplicate if the message has a twin, held back by the registry if nobody moved it,
+and otherwise set aside by a person.
+"""
 
 from collections.abc import Mapping
 from functools import reduce
