@@ -52,6 +52,7 @@ class AlreadyImported(Exception):
 
 
 def _list_earlier_presses(plan: ImportPlan, slug: str, kind: str, *, by: Person) -> list[Event]:
+    """Return the events of this kind that the user has already caused with this upload."""
     # The second press of a double click waits here, and then finds the event of the first.
     Upload.objects.select_for_update(no_key=True).filter(pk=plan.upload.pk).values("pk").first()
     events = Event.objects.filter(chain=slug, kind=kind, actor=by, data__contains=plan.upload.sha256)

@@ -1,4 +1,7 @@
-"""Updates an integration from the new state of an API description, without a preview. Changes go to a draft."""
+"""Updates an integration from the new state of an API description, without a preview. Changes go to a draft.
+
+`read` turns files into descriptions, with the options of their last import. `apply` merges those into the record.
+"""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
@@ -25,13 +28,18 @@ class Selection:
 
     contract: str = ""
     only: tuple[str, ...] = ()
+    """The ticks: the operations, tags or channels to import."""
     main_file: str = ""
     topic: str = ""
     envelope: str = ""
 
 
 def read(integration: Integration, folder: Folder, selection: Selection) -> list[importers.Description]:
-    """Read files with the names that they have in an integration. Nothing is saved. Raises Invalid."""
+    """Read files with the names that they have in an integration. Nothing is saved. Raises Invalid.
+
+    The stored options belong to a description's name, which is only known after a first reading. So the files are read
+    again if those options select other operations, or change how messages are read.
+    """
     current = integration.current
     assert current is not None
     if selection.contract:
@@ -44,7 +52,7 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
         stored_by_name = _load_by_name(integration.in_force) | stored_by_name
     folder.encoding = folder.encoding or _recall_encoding(folder, stored_by_name.values())
     first_options = _build_options(stored_by_name.get(selection.contract), selection)
-    # The last selection is only applied to the whole file, in which its operations may have moved.
+    # Read without the stored ticks first: only the whole file shows where the provider has moved their operations.
     first_options = replace(first_options, only=selection.only)
     imported = _read(folder, first_options)
     if selection.contract and len(imported.descriptions) > 1:
@@ -75,7 +83,10 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
 
 
 def _refuse_unread(folder: Folder, incoming: list[importers.Description], stored: dict[str, Description]) -> None:
-    """A failed download leaves an empty file or an error page, which must not pass for a deleted description."""
+    """Refuse a file that used to be a description and is none now.
+
+    A failed download leaves an empty file or an error page, which must not pass for a deleted description.
+    """
     read_paths = {path for description in incoming for path in description.files}
     for deleted in description_matching.list_deleted(incoming, stored):
         path = deleted.paths[0] if deleted.paths[0] in folder.files else folder.find_by_name(deleted.paths[0])
@@ -146,7 +157,7 @@ def apply(
 def _is_changed(
     current: Revision, stored: Description | None, description: importers.Description, decisions: updates.Decisions
 ) -> bool:
-    """The same files only change something if they come with an answer that fills a blank."""
+    """Whether the description has to be saved. The same files only count with an answer that fills a blank."""
     if stored is None or not descriptions.is_same(stored, description):
         return True
     options, last_options = description.options, comparisons.get_import_options(stored)
@@ -235,7 +246,10 @@ def _read(folder: Folder, options: ImportOptions) -> ImportResult:
 
 
 def _refuse_empty(description: importers.Description) -> None:
-    """A truncated file or a wrong selection would otherwise remove all operations."""
+    """Refuse a description without operations, events or topics.
+
+    A truncated file or a wrong selection would otherwise remove all operations.
+    """
     contracts = description.document.get("contracts", [])
     has_calls = any(contract.get("operations") or contract.get("definition") for contract in contracts)
     if not (has_calls or description.document.get("events") or description.document.get("topics")):
@@ -246,7 +260,7 @@ def _refuse_empty(description: importers.Description) -> None:
 
 
 def _choose_sides(revision: Revision, imported: ImportResult, last_sides: Sides) -> Sides:
-    """Return the sides of the last import, or else the parties of the record."""
+    """Return the sides of the last import. Missing systems come from the record, the described side from the file."""
     guessed_sides = importers.guess_sides(imported) or Sides()
     systems_by_role = {party.role: party.system for party in reversed(revision.record.parties)}
     return Sides(

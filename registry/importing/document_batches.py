@@ -56,6 +56,7 @@ class Outline:
     name: str = ""
     parties: list[StatedParty] = field(default_factory=list)
     open_choices: list[str] = field(default_factory=list)
+    """The names of the essential answers that the document doesn't give."""
     open_settings: dict[int, str] = field(default_factory=dict)
     """By line, the settings that stay text unless a person says that they always apply."""
     limiting_words: list[str] = field(default_factory=list)
@@ -106,13 +107,13 @@ class Batch:
         self._options = ImportOptions(find_slugs=memoize(find_slugs))
 
     def read(self, path: str, ticked_lines: Collection[int] = ()) -> ImportResult:
-        """Raises Invalid."""
+        """Read a document. `ticked_lines` are the open settings that a person has accepted. Raises Invalid."""
         options = replace(self._options, ticked_lines=frozenset(ticked_lines))
         with uploads.convert_errors():
             return read_main_file(MainFile(self.folder, path), MARKDOWN.name, options)
 
     def read_with_settings(self, path: str, *, settings_apply: bool) -> tuple[ImportResult, int]:
-        """Also return how many settings stay text. Raises Invalid."""
+        """Read a document, with all its open settings or none. Also return how many stay text. Raises Invalid."""
         imported = self.read(path)
         ticked_lines = find_open_settings(imported) if settings_apply else {}
         if ticked_lines:

@@ -115,7 +115,10 @@ class BatchImport:
 
 
 def _link_drafts(batch: Batch, landed: Mapping[str, str], *, by: Person) -> None:
-    """This comes last, because only then is it known which documents have a record."""
+    """Point the links between the documents at their records.
+
+    This comes last, because only then is it known which documents have a record.
+    """
     slugs = {path: integration.slug for path, integration in batch.find_created(landed.items()).items()}
     editable = document_landings.select_with_draft(by=by).filter(slug__in=slugs.values())
     drafts = {integration.slug: integration.current for integration in editable}
@@ -172,7 +175,10 @@ def fill(batch: Batch, row: Row, slugs: Mapping[str, str], *, by: Person) -> Lef
 
 
 def _keep_asked(answers: essentials.Essentials, imported: ImportResult) -> essentials.Essentials:
-    """An answer for all documents only applies to those that were asked."""
+    """Return the answers to what this document leaves open.
+
+    An answer for all documents only applies to those that were asked.
+    """
     open_subjects = essentials.list_open_choices(documents.parse(imported.document))
     return essentials.Essentials(**{subject: getattr(answers, subject) for subject in open_subjects})
 
@@ -180,7 +186,10 @@ def _keep_asked(answers: essentials.Essentials, imported: ImportResult) -> essen
 def _place_parties(
     imported: ImportResult, systems: Mapping[str, str], owners: Owners, remarks: list[str], by: Person
 ) -> Values:
-    """The typed system takes the place of the document's first one in that role."""
+    """Return the document with its parties as in the catalog, which gets the new ones. Adds to `remarks`.
+
+    The typed system takes the place of the document's first one in that role.
+    """
     stated = copy.deepcopy(imported.document.get("parties", []))
     names = [imported.spellings.get(party.get("system"), party.get("system") or "") for party in stated]
     for role, name in systems.items():

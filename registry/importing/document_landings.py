@@ -70,7 +70,9 @@ def plan_landing(
     taken: Collection[str] = (),
     slugs: Mapping[str, str],
 ) -> Landing:
-    """The draft keeps its values, except for the `taken` differences. The others become a note. Raises Invalid.
+    """Plan the import of one document into a draft.
+
+    The draft keeps its values, except for the `taken` differences. The others become a note. Raises Invalid.
 
     `slugs` has the existing integrations that the documents go to, by path.
     """
@@ -97,7 +99,10 @@ def plan_landing(
 
 
 def _choose_contract(parsed: ImportResult, record: DesignRecord) -> str:
-    """A draft's only contract takes the document even if their protocols differ, which is then a question."""
+    """Return the name of the draft's contract that the document fills, or "".
+
+    A draft's only contract takes the document even if their protocols differ, which is then a question.
+    """
     if len(record.contracts) == 1:
         return record.contracts[0].name or ""
     return matching.find_target_contract(parsed, record)

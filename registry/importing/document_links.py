@@ -23,7 +23,10 @@ _LINK = re.compile(
 
 
 def _find_page(main: MainFile, reference: str, origin: str) -> str:
-    """Wikis in Git leave the ending out, link to a folder for its README, and begin at the repository's root."""
+    """Return the path of the file that a link in `origin` means, or "".
+
+    Wikis in Git leave the ending out, link to a folder for its README, and begin at the repository's root.
+    """
     target = posixpath.normpath(posixpath.join(posixpath.dirname(origin), unquote(reference)))
     for candidate in (target, f"{target}.md", f"{target}/README.md", f"{target}/index.md"):
         paths = [candidate]

@@ -104,6 +104,7 @@ def _propose(
 
 
 def _judge(candidates: Sequence[Target], reason: str) -> Proposal:
+    """Propose the candidates, as a question unless there is just one and it is a draft. `{}` becomes their names."""
     reason = reason.format(_name_targets(candidates))
     closed = [f"{target.row_id or target.name} {target.obstacle}" for target in candidates if target.obstacle]
     if closed:
@@ -134,6 +135,7 @@ class _NameIndex:
         self.words_by_term = {term: set(_WORD.findall(term)) for term in self.targets_by_term}
 
     def find(self, text: str, *, ids_only: bool = False, is_prose: bool = False) -> list[Target]:
+        """Return the targets that the text names. In prose, a term that is a single word doesn't count."""
         text = _normalize(text)
         words = set(_WORD.findall(text))
         terms = [term for term, own_words in self.words_by_term.items() if own_words <= words]

@@ -21,6 +21,7 @@ COMMON_WORDS = ("api", "apis", "app", "service", "services", "kafka", "events", 
 
 
 def find_system_slug(name: str) -> str:
+    """Return the slug of the one system with this name, or else the name unchanged."""
     systems = [] if is_slug(name) else list(System.objects.filter(name__iexact=name)[:2])
     return systems[0].slug if len(systems) == 1 else name
 
@@ -50,7 +51,10 @@ def load_systems(*slugs: str) -> dict[str, dict[str, str]]:
 
 
 def assign_teams(document: dict[str, Any], typed_teams: Mapping[str, str]) -> None:
-    """A team that the catalog lacks gets the slug under which it will be added."""
+    """Put the typed teams into the document's parties.
+
+    A team that the catalog lacks gets the slug under which it will be added.
+    """
     for party in document.get("parties", []):
         typed = typed_teams.get(party.get("system"), "")
         if team := starting.find_team(typed):
@@ -122,5 +126,6 @@ def match_sides(guessed: Sides, typed: Sides, parsed: ImportResult, before: Desi
 
 
 def find_stated_sides(document: dict[str, Any], before: DesignRecord | None) -> dict[Role, str]:
+    """Return the first system of each role in the document, or else in the draft `before`."""
     parties = (*documents.parse(document).parties, *(before.parties if before else ()))
     return {party.role: party.system for party in reversed(parties) if party.role and party.system}

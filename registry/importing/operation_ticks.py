@@ -1,4 +1,7 @@
-"""The operations, channels or services that the preview of an import offers, and those that are ticked."""
+"""The operations, channels or services that the preview of an import offers, and those that are ticked.
+
+A tick is the `selector` of an offer, such as the method and path of an operation.
+"""
 
 from collections import Counter
 from collections.abc import Collection
@@ -32,7 +35,7 @@ class TickGroup:
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """Without a tick, the whole file is imported, and a later file may add to it."""
+    """The offers of a file, in groups. Without a tick, the whole file is imported, and a later file may add to it."""
 
     noun: str
     groups: list[TickGroup]

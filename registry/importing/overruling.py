@@ -28,7 +28,7 @@ class Overruling:
     differences: list[str] = field(default_factory=list)
 
     def compare_title(self) -> None:
-        """An API description names no system, but its title usually means one."""
+        """Note a difference if the title of an API description doesn't resemble the system typed for its side."""
         sides, title = self.answers.sides, names.slugify(self.parsed.title)
         if sides.described not in self.answers.from_first_form or not title or not sides.own:
             return
@@ -39,7 +39,7 @@ class Overruling:
             )
 
     def compare_overview(self) -> None:
-        """The purpose in an API description is only a proposal."""
+        """Note the typed values that replace the file's. An API description only proposes its overview."""
         overview = {} if self.parsed.descriptions else self.parsed.document.get("overview", {})
         for name in ("purpose", "criticality", "project"):
             typed = getattr(self.answers, name)
@@ -78,7 +78,7 @@ class Overruling:
         return renamed | {"parties": parties}
 
     def apply_kind(self, document: Values) -> Values:
-        """The chosen kind only adds its contracts to a file that describes none."""
+        """Return the document with the chosen template's type, and with its contracts if the file describes none."""
         template = skeletons.find_template(self.answers.kind)
         if template is None:
             return document

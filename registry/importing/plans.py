@@ -37,13 +37,18 @@ class ImportPlan:
     answers: Answers
     parsed: ImportResult
     asked_roles: Collection[Role]
+    """The sides whose system the file leaves to an answer."""
     before: DesignRecord | None
+    """The record of the draft, or None for a new integration."""
     imported: DesignRecord
+    """The file with the answers. `record` is the result of merging that into `before`."""
     record: DesignRecord
     conflicts: tuple[Conflict, ...]
+    """The fields for which the draft and the file have different values."""
     contradictions: tuple[Conflict, ...]
     """Ticked suggestions for a field that already has another value."""
     urls: list[PlacedUrl]
+    """The file's base URLs that the preview assigns to environments."""
     environments: dict[str, str]
     """The names of all environments, by slug."""
     dropped: list[str]
@@ -216,7 +221,7 @@ def _add_answers(
 
 
 def _compare_servers(suggested: list[Values]) -> list[Conflict]:
-    """The operations of one contract share their server."""
+    """Return conflicts if ticked suggestions name different base URLs. One contract's operations share their server."""
     urls: dict[str, None] = {}
     for document in suggested:
         for contract in document.get("contracts", []):
@@ -257,7 +262,7 @@ def _merge(
     old: Values,
     environments: Collection[str],
 ) -> tuple[updates.Update, bool]:
-    """Also return whether fewer operations have to be chosen."""
+    """Merge the document into the draft. `old` is its last import. Also return whether it has too many operations."""
     record = before or DesignRecord()
     if parsed.format == "graphql" and answers.only:
         record = remove_items(record, operation_ticks.list_unticked(record, parsed, answers.contract, answers.only))

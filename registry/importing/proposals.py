@@ -11,7 +11,10 @@ from registry.models import Revision, Upload
 
 @uploads.convert_errors()
 def plan_with_proposals(upload: Upload, answers: Answers, draft: Revision | None) -> plans.ImportPlan:
-    """If a newer file doesn't fit into the draft, the operations that the draft already has are ticked."""
+    """Return the plan for the first view of the preview.
+
+    If a newer file doesn't fit into the draft, the operations that the draft already has are ticked.
+    """
     answers, parsed = _propose_answers(upload, answers, draft)
     # The systems only change how messages are read.
     has_messages = parsed.format == "asyncapi" or "events" in parsed.document

@@ -33,9 +33,12 @@ class PlanRequest:
 
     files: dict[str, str]
     house_rules: str | None = None
+    """The text of a file with further house rules to check."""
     submit: bool = False
     force: bool = False
+    """Like `take_over`, but for overwriting any of the drafts."""
     author: str = ""
+    """The username of the person for whom a machine account submits."""
     take_over: tuple[str, ...] = ()
     """The integrations whose drafts may be overwritten and submitted, whoever edited them."""
     description_files: tuple[planned_descriptions.DescriptionFile, ...] = ()
@@ -43,9 +46,10 @@ class PlanRequest:
     """The title of a change set for the reviews."""
     pinned_release: str = ""
     """The fields that this release doesn't have keep their values."""
-    """Only changes the verdicts of the plan, never that of a review."""
     same_meaning: bool = False
+    """The author's claim that new words mean what the old ones did."""
     dispute: str = ""
+    """Why a change that isn't judged harmless breaks no consumer."""
 
 
 @dataclass(slots=True)
@@ -59,6 +63,7 @@ class Step:
     action: Action = "none"
     submits: bool = False
     findings: list[tuple[int, Finding]] = field(default_factory=list)
+    """Each with its line in the file."""
     justifications: dict[str, str] = field(default_factory=dict)
     obstacles: list[str] = field(default_factory=list)
     note: str = ""
@@ -68,10 +73,12 @@ class Step:
     has_descriptions: bool = False
     changed_descriptions: list[importers.Description] = field(default_factory=list)
     since_newest: verdicts.Verdict = field(default_factory=verdicts.Verdict)
+    """The verdict on the file against the newest version, which may be a draft."""
     draft: Revision | None = None
     """The version with the file's content, once that is saved."""
     change_set_id: int | None = None
     signers: dict[str, int] = field(default_factory=dict)
+    """The number of signatures that each role would have to give."""
 
     @property
     def revision(self) -> Revision:

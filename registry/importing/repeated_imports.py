@@ -41,7 +41,10 @@ def join_documents(previous: list[Description], contract_name: str) -> Values:
 
 
 def drop_unchanged_sections(document: Values, previous: list[Description]) -> Values:
-    """A description only proposes a purpose and tracing headers. The same proposal isn't made twice."""
+    """Leave out the overview and the monitoring if the last import had the same.
+
+    A description only proposes a purpose and tracing headers. The same proposal isn't made twice.
+    """
     changed = dict(document)
     for section in ("overview", "monitoring"):
         if any(stored.document.get(section) == document.get(section) for stored in previous):
@@ -50,7 +53,10 @@ def drop_unchanged_sections(document: Values, previous: list[Description]) -> Va
 
 
 def keep_listed_operations(old: Values, record: DesignRecord) -> Values:
-    """The ticks of GraphQL show what the draft has. So a tick also brings back an operation that was deleted."""
+    """Return the last import without the operations that the record no longer lists.
+
+    They then count as new, so that a tick brings back a GraphQL operation that someone has deleted.
+    """
     listed = {operation.operation_id for contract in record.contracts for operation in contract.operations}
     contracts = []
     for contract in documents.parse_stored(old).contracts:
@@ -62,7 +68,10 @@ def keep_listed_operations(old: Values, record: DesignRecord) -> Values:
 def drop_catalog_details(
     document: Values, draft: DesignRecord | None, systems: Mapping[str, Mapping[str, str]]
 ) -> None:
-    """The catalog's team and contact only fill gaps. In a conflict, they would pass for values of the file."""
+    """Remove a party's team and contact from the document where the draft has its own.
+
+    The catalog's team and contact only fill gaps. In a conflict, they would pass for values of the file.
+    """
     if draft is None:
         return
     draft_parties = {party.system: party for party in draft.parties}

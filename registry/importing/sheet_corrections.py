@@ -24,6 +24,7 @@ class Correction:
 
 
 def find_corrections(contents: SheetContents, drafts: Mapping[str, Revision], *, by: Person) -> dict[str, Correction]:
+    """Return the corrections by the row's slug. `drafts` has the version that each row was matched with."""
     untouched = _filter_untouched({draft.integration.slug for draft in drafts.values() if draft.may_change})
     corrections = {}
     for slug, draft in drafts.items():
@@ -49,7 +50,7 @@ def find_corrections(contents: SheetContents, drafts: Mapping[str, Revision], *,
 
 def _filter_untouched(slugs: set[str]) -> set[str]:
     """Keep the integrations whose whole history consists of such imports."""
-    # The mark stands outside the record, and the import itself sets it.
+    # The mark *running* stands outside the record, and the import itself sets it.
     events = Event.objects.exclude(kind="integration.running_set")
     other_events = events.filter(chain__in=slugs).exclude(kind__in=IMPORT_KINDS)
     touched = set(other_events.order_by().values_list("chain", flat=True).distinct())
@@ -63,7 +64,10 @@ def _filter_untouched(slugs: set[str]) -> set[str]:
 
 
 def _build_document(draft: Revision, new: NewIntegration) -> dict[str, Any]:
-    """What the new file doesn't mention stays, unless it depends on sides or a type that have changed."""
+    """Return the corrected document.
+
+    What the new file doesn't mention stays, unless it depends on sides or a type that have changed.
+    """
     old = draft.document
     overview = old.get("overview", {}) | new.document.get("overview", {})
     old_parties = {party.get("system"): party for party in old.get("parties", [])}

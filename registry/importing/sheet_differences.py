@@ -1,4 +1,7 @@
-"""Finds the values of a sheet's rows that their existing integration doesn't have."""
+"""Finds the values of a sheet's rows that their existing integration doesn't have.
+
+`new` is what the rows say about one integration. `name` and `document` are those of the existing one.
+"""
 
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -46,6 +49,9 @@ def _is_among(entry: Mapping[str, Any], stored_entries: list[dict[str, Any]]) ->
 
 
 def _collect_remarks(document: Mapping[str, Any]) -> set[str]:
-    """The status is left out, because it is compared with the mark."""
+    """Return the list items of the notes, in which an import keeps the cells that filled no field.
+
+    The status is left out, because `sheet_marks` compares it with the integration's mark *running*.
+    """
     lines = "\n".join(note.get("text", "") for note in document.get("notes", ())).splitlines()
     return {line for line in lines if line.startswith("- ") and not line.startswith("- Status: ")}

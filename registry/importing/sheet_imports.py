@@ -60,9 +60,11 @@ class Plan:
     ended: list[Integration]
     """The drafts that are retired, with `corrects`."""
     corrects: bool
+    """Whether the person has agreed to change existing integrations too."""
 
     @property
     def may_correct(self) -> bool:
+        """Whether `corrects` would change anything."""
         return bool(self.corrections or self.new_marks or self.ended)
 
     @property
@@ -192,7 +194,10 @@ def _find_differences(
 
 
 def _drop_unused_systems(contents: SheetContents, untaken_slugs: Container[str]) -> None:
-    """Leave out the systems that only rows name which aren't taken, and the teams that only those systems have."""
+    """Leave out the systems that no imported row needs, and the teams that only those systems have.
+
+    `untaken_slugs` are the rows that differ from their existing integration, and don't correct it.
+    """
     used_systems = set(contents.listed_systems)
     for slug, new in contents.integrations.items():
         if slug not in untaken_slugs:

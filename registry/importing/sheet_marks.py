@@ -1,4 +1,4 @@
-"""Compares a sheet's statuses with the existing integrations."""
+"""Compares the status in a sheet's rows with the mark *running* of the existing integrations."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
@@ -16,6 +16,8 @@ MAX_NAMED = 5
 
 @dataclass(frozen=True, slots=True)
 class Mark:
+    """An integration whose mark *running* differs from the sheet."""
+
     integration: Integration
     is_running: bool
     """What the sheet says."""

@@ -1,6 +1,9 @@
 """Matches the rows of a sheet with existing integrations.
 
 The slug alone isn't enough, because other answers, or an earlier release, may have given a row the opposite sides.
+
+`new` is a row's integration. Its slug can come from its two systems, and `opposite_slug` has them exchanged. A row has
+another reading if its source and target may have been taken for the opposite sides.
 """
 
 import itertools
@@ -28,6 +31,7 @@ class Matches:
 
 
 def match_integrations(contents: SheetContents, digest: str) -> Matches:
+    """Match by slug and sides first, and then by the slug or its opposite alone. `digest` is the file's SHA-256."""
     candidates = {slug: _list_candidates(slug, contents) for slug in contents.integrations}
     stored = _load_versions(set().union(*candidates.values()))
     matches = Matches()
@@ -118,7 +122,10 @@ def _iter_slugs(slug: str) -> Iterator[str]:
 
 
 def _choose_new_slugs(contents: SheetContents, matches: Matches, taken: set[str]) -> None:
-    """Flows come last, so that all other rows keep the slug that follows from their sides."""
+    """Give each row without a match a free slug.
+
+    Rows that are named from their provider come last, so that the others keep the slug that follows from their sides.
+    """
     for slug, new in sorted(contents.integrations.items(), key=lambda entry: entry[1].is_named_from_provider):
         if slug not in matches.existing_slugs:
             preferred_slug = new.opposite_slug if new.is_named_from_provider else slug

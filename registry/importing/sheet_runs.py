@@ -24,7 +24,10 @@ def recall_answers(questions: Iterable[Question], *, by: Person) -> dict[str, st
 
 
 def _remember_answers(answers: Mapping[str, str], questions: Iterable[Question], *, by: Person) -> None:
-    """Whether words limit settings is asked anew, because the words may be others."""
+    """Store the answers for the next sheet with these headings.
+
+    Whether words limit settings is asked anew, because the words may be others.
+    """
     lasting_answers = {key: answer for key, answer in answers.items() if ":" in key and not key.startswith(f"{WORDS}:")}
     SheetChoices.objects.update_or_create(
         person=by, headings_hash=_hash_headings(questions), defaults={"answers_json": json.dumps(lasting_answers)}

@@ -27,6 +27,7 @@ class Location:
     before: str
     after: str = ""
     unescaped: str = "/"
+    """The characters of a path that aren't percent-encoded. GitLab wants even the slashes encoded."""
     accept: str = "*/*"
 
     def build_url(self, path: str) -> str:
