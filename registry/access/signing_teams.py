@@ -1,4 +1,8 @@
-"""Chooses the teams whose leads sign a change, so that its author can't choose them."""
+"""Chooses the teams whose leads sign a change, so that its author can't choose them.
+
+A group is a list of teams of which one lead has to sign. The main group of a side has the teams that stay. A team that
+is added or removed, or owns a system without being named for it, can get a group of its own.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -24,6 +28,7 @@ class Ownership:
     """By system and the team that a record names for it: the team to which it was handed over."""
 
     def find_team_with_rights(self, party: Party) -> str:
+        """Return the team that the party names, or the one to which its system was handed over since."""
         return self.successors.get((party.system or "", party.team or ""), party.team or "")
 
     def find_responsible_teams(self, parties: Iterable[Party]) -> set[str]:
@@ -149,6 +154,7 @@ class _Side:
 
     @property
     def is_default(self) -> bool:
+        """Whether the record names each system's owner, and the change keeps the side's teams."""
         return not self.unnamed_owners and self.old_teams in (set(), self.new_teams)
 
     def find_own_teams(self, systems: Collection[str]) -> set[str]:

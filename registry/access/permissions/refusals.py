@@ -131,6 +131,7 @@ def require_writing_token(token: Token) -> None:
 
 
 def _refuse_other_architect(by: Person) -> None:
+    """Raise if the user is an architect, who then lacks the right only for this integration."""
     if rights.may_edit(by):
         raise NotAllowed(
             "This integration belongs to other teams.",
@@ -199,6 +200,7 @@ def require_override_reviewer(by: Person, override: Override) -> None:
 def require_message_reader(by: Person, letter: DeadLetter) -> None:
     if not rights.may_read(by):
         raise NotAllowed("Your account is disabled.", ASK_ADMINISTRATOR)
+    # `rights.select_readable_letters` sets this on the letters that it has already checked.
     if getattr(letter, "checked_reader_id", None) == by.pk:
         return
     if not rights.may_read_messages(by, letter.source_id):

@@ -179,6 +179,7 @@ def may_release_integration(person: Person, integration: Integration) -> bool:
 
 
 def may_cancel_schedule(person: Person, schedule: ScheduledRelease) -> bool:
+    """Approvers may, and administrators once the person who scheduled it may no longer release it."""
     return may_release(person) or (
         may_manage_people(person) and not may_release_integration(schedule.scheduled_by, schedule.integration)
     )
@@ -244,7 +245,9 @@ class ReasonAccess(Enum):
 
     AS_WRITTEN = auto()
     COMPARED = auto()
+    """Without the masked values that it quotes, once it has been compared with its source's messages."""
     IN_UNMASKED_SOURCES = auto()
+    """The same, but only for readable sources that mask nothing."""
 
 
 def get_reason_access(person: Person) -> ReasonAccess:
@@ -398,7 +401,7 @@ def may_issue_tokens(person: Person) -> bool:
 
 
 def may_revoke(person: Person, token: Token) -> bool:
-    """Having issued a token gives no right over it."""
+    """Whether the user owns the token or manages people. Having issued it gives no right over it."""
     return person.pk == token.person_id or may_manage_people(person)
 
 

@@ -29,6 +29,7 @@ def redact_stored(findings: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Like `redact`, for the findings that are stored with a review."""
     hidden = _find_hidden_slugs(other["integration"] for finding in findings for other in finding.get("others", ()))
     return [
+        # `mend` is the stored name of a finding's fix.
         finding | {"message": MESSAGE, "mend": FIX, "others": []}
         if _is_hidden([other["integration"] for other in finding.get("others", ())], hidden)
         else finding

@@ -33,6 +33,7 @@ class Scope:
     def __init__(self) -> None:
         self.person: Person | None = None
         self.is_lifted = False
+        # Transactions that were open before the request, such as that of a test, don't count.
         self._depth = len(connection.atomic_blocks)
         self._writing: object = None
 
@@ -58,6 +59,7 @@ class Scope:
         return execute(sql, params, many, context)
 
     def _is_writing(self, sql: str) -> bool:
+        """Whether the statement or its transaction locks or writes. `_writing` remembers such a transaction."""
         transaction = next(iter(connection.atomic_blocks[self._depth :]), None)
         is_writing = bool(_WRITE.search(sql)) or (transaction is not None and transaction is self._writing)
         self._writing = transaction if is_writing else None

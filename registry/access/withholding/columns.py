@@ -94,6 +94,7 @@ class _Masker:
             sides = {}
             for side in ("before", "after"):
                 if change[side]:
+                    # A side is a list that begins with the value.
                     sides[side] = [self.mask_record(change[side][0], change["place"]), *change[side][1:]]
             masked_changes.append(change | sides)
         return masked_changes

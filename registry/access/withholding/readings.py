@@ -1,6 +1,8 @@
 """Masks the rows that a reading request gets from the database, before anything compares, shortens or prints them.
 
 A request that writes reads the originals, so that it never saves a marker. Its answer is masked instead.
+
+A clue is a piece of a withheld text, in lower case. Only a cell that has one is examined more closely.
 """
 
 import re
@@ -46,6 +48,7 @@ class Reading:
         if self.hidden_texts and self.masks_rows:
             cursor = context["cursor"].cursor
             if " UPDATE" in statement and _LOCK.search(statement):
+                # A lock announces a write, so the rest of the request reads the originals.
                 self.masks_rows, self.has_read_originals = False, True
             elif not isinstance(cursor.row_factory, _MaskedRows):
                 is_log = "registry_event" in statement or "registry_draftedit" in statement
@@ -104,7 +107,10 @@ def _index_clues(texts: tuple[WithheldText, ...], is_log: bool) -> list[tuple[st
 
 
 def admit(caller: Person | Token, opened_numbers: Collection[int] = ()) -> None:
-    """Hide the withheld texts from the rest of the request. The query that found the caller has fetched their state."""
+    """Hide the withheld texts from the rest of the request. The query that found the caller has fetched their state.
+
+    `opened_numbers` are the withheld texts that stay visible, because an auditor has opened them.
+    """
     if reading := _current.get():
         reading.state = getattr(caller, "withholding_state", None)
         reading.hidden_texts = [withheld for withheld in list_texts() if withheld.number not in opened_numbers]
