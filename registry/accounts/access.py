@@ -1,4 +1,8 @@
-"""The access mode of the installation, and how long personal tokens outlive a single sign-on."""
+"""The access mode of the installation, and how long personal tokens outlive a single sign-on.
+
+In strict mode, architects edit only their own integrations, and a source's dead letters are mainly for its teams,
+people on call and auditors. In open mode, neither limit applies to people of the own company.
+"""
 
 from django.db import transaction
 
@@ -12,6 +16,7 @@ MAX_TOKEN_DAYS = 3_650
 
 
 def is_strict() -> bool:
+    """Whether strict mode is on. It is while no policy is stored."""
     return not AccessPolicy.objects.filter(is_strict=False).exists()
 
 
@@ -30,6 +35,7 @@ def set_mode(*, is_strict: bool, by: Person) -> None:
 
 @transaction.atomic
 def set_token_days(days: int, *, by: Person) -> None:
+    """Set how long personal tokens work after their owner's last single sign-on. 0 means no limit."""
     permissions.require_access_editor(by)
     if not 0 <= days <= MAX_TOKEN_DAYS:
         raise Invalid([Problem("days", f"must be from 0 to {MAX_TOKEN_DAYS:,}")])

@@ -23,6 +23,8 @@ class Holding:
 
 @dataclass(frozen=True, slots=True)
 class Kind:
+    """One kind of holding, such as tokens: how to select its rows, and how to show one."""
+
     key: str
     title: str
     holder: str

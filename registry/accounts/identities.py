@@ -14,6 +14,7 @@ from django.core.validators import validate_email
 from registry.support.errors import NotAllowed
 
 EVERYONE = "*"
+"""The name in OIDC_GROUPS that applies to all users of the provider."""
 GOOGLE = "accounts.google.com"
 USERNAME_CLAIMS = ("preferred_username", "email", "upn", "cognito:username", "nickname")
 MAX_NAME_LENGTH = 150

@@ -23,6 +23,7 @@ class Link:
     """Whether deactivating the account voids the link for good. Otherwise it works again after reactivation."""
 
     def build_url(self, person: Person) -> str:
+        # The hash makes the link stop working when the password or the address changes.
         token = signing.dumps([person.pk, self._hash_account_state(person)], salt=self.path)
         # In the query, because the request log contains paths.
         return f"{settings.PUBLIC_URL.rstrip('/')}{self.path}?token={token}"

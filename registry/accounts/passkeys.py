@@ -1,4 +1,7 @@
-"""Registers passkeys and checks them at sign-in (WebAuthn). fido2 is imported on first use, to keep start-up short."""
+"""Registers passkeys and checks them at sign-in (WebAuthn). fido2 is imported on first use, to keep start-up short.
+
+`site` is the registry's origin, such as https://registry.example.com. `answer` is the JSON that the browser sends.
+"""
 
 import json
 import struct

@@ -93,6 +93,7 @@ def change_access(person: Person, access: Access, *, by: Person) -> None:
 
 
 def is_set_up(person: Person) -> bool:
+    """Whether the invitation was used: the person has signed in, or has a way to."""
     return bool(person.last_login) or person.has_usable_password() or SocialAccount.objects.filter(user=person).exists()
 
 
@@ -248,6 +249,7 @@ def _require_other_administrator(person: Person, access: Access, *, by: Person) 
 
 
 def lock_person(person: Person, *, by: Person) -> Person:
+    """Check that `by` may manage people, and return the person locked and read again."""
     # With both locked, two administrators can't remove each other at the same time.
     locked_people = locks.lock_people([person.pk, by.pk])
     permissions.require_people_manager(locked_people[by.pk])

@@ -20,7 +20,7 @@ log = logging.getLogger(__name__)
 
 RETENTION = timedelta(days=30)
 SESSION_CLAIMS = frozenset({"nonce", "sid", "session_state", "jti", "origin_jti", "at_hash", "c_hash", "rh", "aio"})
-"""Claims that say nothing about the user, and may help to take over their session."""
+"""Claims that aren't stored. They say nothing about the user, and may help to take over their session."""
 MAX_CLAIMS = 100
 MAX_DEPTH = 5
 MAX_VALUE_LENGTH = 10_000

@@ -1,4 +1,8 @@
-"""Turns what an OpenID Connect provider says about a user into an account, its access, and proof for a signature."""
+"""Turns what an OpenID Connect provider says about a user into an account, its access, and proof for a signature.
+
+`notes` collects hints for administrators, which `provider_answers.record` stores. A link with `needs_group` belongs to
+an account that was created without an invitation: it only works while the person is in a group of OIDC_GROUPS.
+"""
 
 from collections.abc import Iterable
 from dataclasses import replace
