@@ -26,6 +26,7 @@ PAGES = {
     **dict.fromkeys(("release", "rollout", "override"), ("live", "View live settings")),
     **dict.fromkeys(("source", "letter", "redrive"), ("integration-dead-letters", "View dead letters")),
 }
+"""By the first word of an event's kind: the name of the page to link to, and the link's text."""
 ACTIONS = {
     **dict.fromkeys(("revision.submitted", "review.reminded", "review.escalated"), "Review and sign"),
     **dict.fromkeys(("thread.opened", "thread.answered"), "Reply"),
@@ -78,6 +79,7 @@ def asks_for_approval(event: Event) -> bool:
 def build_message(event: Event, integration: Integration | None) -> Message:
     label = "Redrive needs approval" if asks_for_approval(event) else event_names.LABELS[event.kind]
     title = (f"{integration.name}: " if integration else "") + label
+    # A subject looks like integration/SLUG/1.2.
     version_or_environment = event.subject.split("/")[2:3]
     lines = [" · ".join([f"By {event.actor_name}", *version_or_environment])]
     if event.kind.startswith("redrive.") and {"source", "topic"} <= event.details.keys():

@@ -50,7 +50,7 @@ class Approval:
 
     @property
     def is_unsigned(self) -> bool:
-        """Whether this version stands for an integration that runs unsigned."""
+        """Whether the integration runs without a signed version in production, and this version describes what runs."""
         is_standing = self.integration.in_force_id in (None, self.version.revision.pk)
         return is_standing and bool(vars(self.integration).get("runs_unsigned"))
 

@@ -27,7 +27,10 @@ def record(
     subject: str,
     data: dict[str, Any] | None = None,
 ) -> Event:
-    """Record one event. Call this in the transaction of the change, after all other writes except outgoing messages."""
+    """Record one event, in the transaction of the change. `by` is None for what the registry does by itself.
+
+    Call this late, because the event locks its chain until the commit.
+    """
     event = _build_event(kind, by=by, integration=integration, subject=subject, data=data)
     if integration is None and (postponed_events := _postponed_events.get()) is not None:
         postponed_events.append(event)
@@ -62,7 +65,10 @@ def _save(event: Event, integration: Integration | None) -> None:
 
 
 def record_many(kind: str, changes: Iterable[tuple[Integration, dict[str, Any]]], *, by: Person) -> None:
-    """Record the same change to many integrations: one event in the chain of each, with a common request."""
+    """Record the same change to many integrations: one event in the chain of each, with a common request.
+
+    These events aren't queued for webhooks.
+    """
     events = [
         _build_event(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=data)
         for integration, data in changes

@@ -20,6 +20,7 @@ EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 MICROSECOND = timedelta(microseconds=1)
 _CURSOR = re.compile(r"([0-9]{1,18})-([0-9]{1,17})(?:-([0-9]{1,17}))?")
 """The ID and time of the last event that was read, and the time of the last restore up to that event."""
+# Reads that ID from each such lock. The key's top 16 bits are the tag 25974, and the other 48 are the ID.
 _WRITERS = """
 SELECT ((classid::bigint & 65535) << 32) + objid::bigint AS last_id FROM pg_locks
 WHERE locktype = 'advisory' AND mode = 'ShareLock' AND objsubid = 1 AND classid::bigint >> 16 = 25974

@@ -40,6 +40,7 @@ def verify(*, chain: str = "") -> VerificationResult:
         checkpoints = checkpoints.filter(chain=chain)
     # Read the heads first: an event written during the check then comes after its head, instead of seeming to be
     # missing.
+    # `ends` and `last_seen` have a sequence number and a hash for each chain.
     ends = {head.chain: (head.sequence, head.hash) for head in heads}
     verification = VerificationResult(chains=len(ends))
     last_seen: dict[str, tuple[int, str]] = {}

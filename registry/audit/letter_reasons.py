@@ -2,6 +2,8 @@
 
 People who may reveal masked values read it as it was written. Auditors read it without the masked values of its
 source's messages, once it has been compared with them. So do the other readers of a source that has no masks.
+
+A span is the start and end of a masked value in a reason. The comparison stores them, and they are shown as dots.
 """
 
 import hashlib

@@ -23,6 +23,7 @@ RIGHTS = {
 }
 SUPERUSER = "Take over any account"
 WAS_ACTIVE = {"person.deactivated": True, "person.reactivated": False}
+"""Whether an account was active before an event of this kind."""
 KINDS = ("person.changed", "person.sso_connected", "group.changed", "team.added", "team.changed", *WAS_ACTIVE)
 ADMIN_FIELDS = {"username", "name", "groups", "permissions", "user_permissions", "is_superuser", "is_active"}
 """Up to 0.7.0, Django's admin logged that these changed, but not what they were before."""
@@ -163,6 +164,7 @@ class _History:
                 account["teams"] = sorted({slug}.symmetric_difference(account["teams"]))
 
     def _close_period(self, key: int, starts_at: datetime) -> None:
+        """Add the period from `starts_at` to the account's next change, or extend the following one if it is equal."""
         account, periods, ends_at = self.accounts[key], self.periods[key], self.unchanged_until[key]
         teams = tuple(sorted(account["teams"])) if account["is_external"] else ()
         period = Period(starts_at, ends_at, self._list_rights(account), account["is_external"], teams, account["owner"])

@@ -104,6 +104,7 @@ def queue_deliveries(event: Event, integration: Integration | None) -> None:
         teams = _find_teams(integration)
         is_about_source = event.kind in (*REDRIVE_REPORTS, *chat_messages.DISRUPTIONS)
         if integration is None and (is_about_source or chat_messages.asks_for_approval(event)):
+            # The subject of a source without an integration begins with team/SLUG.
             teams = {event.subject.split("/")[1]}
         webhooks = [webhook for webhook in webhooks if not webhook.team or webhook.team in teams]
     if not webhooks:
