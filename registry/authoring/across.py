@@ -1,4 +1,8 @@
-"""Reads related integrations from the index, and applies the rules that compare integrations."""
+"""Reads related integrations from the index, and applies the rules that compare integrations.
+
+The facts of a version are its calls, topics and events, and their `Owner` is that version. A landscape is the facts of
+several integrations together.
+"""
 
 import json
 from typing import Any
@@ -138,6 +142,7 @@ def load_landscapes(own_facts: Facts) -> list[Landscape]:
 
 
 def _load_related_facts(own_facts: Facts) -> tuple[list[Facts], bool]:
+    """Return the other integrations' facts for each combination of their live versions, and whether they are all."""
     calls, is_complete = load_nearby_calls(own_facts)
     topics, events = _load_same_named(own_facts)
     all_facts: list[Call | Topic | Event] = [*calls, *topics, *events]
@@ -169,6 +174,7 @@ def load_nearby_calls(own_facts: Facts) -> tuple[list[Call], bool]:
     with connection.cursor() as cursor:
         cursor.execute(_NEAR, params)
         rows = cursor.fetchall()
+    # The last column says whether the query stayed below all its limits.
     return [build_call(row) for row in rows], not rows or rows[0][-1]
 
 

@@ -47,6 +47,7 @@ def load(old: Description, new: Description) -> Comparison | None:
             withholding.build_cache_key(key), lambda: compare(old, _read_again(new)), CACHE_SECONDS
         )
     assert stored is not None
+    # `_dump` writes this form, in which effects refer to lists of names by their positions.
     if "effects" not in stored:
         return None
     reaches = [tuple(stored["names"][index] for index in indexes) for indexes in stored["reaches"]]
@@ -74,7 +75,10 @@ def compare(previous: Description, new: importers.Description | None) -> dict[st
 
 
 def _dump(previous: Description, comparison: Comparison) -> dict[str, Any]:
-    """Thousands of changes can reach the same hundreds of operations, so each list and each name is stored once."""
+    """Return the comparison as JSON.
+
+    Thousands of changes can reach the same hundreds of operations, so each list and each name is stored once.
+    """
     reaches = {
         names: index for index, names in enumerate(dict.fromkeys(effect.reaches for effect in comparison.effects))
     }

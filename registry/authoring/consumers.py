@@ -108,6 +108,7 @@ class _ProviderChange:
         self.keys = {name: to_key(name) for reaches in {effect.reaches for effect in described} for name in reaches}
 
     def may_use_all(self, other: DesignRecord) -> bool:
+        """Whether the record uses this API without listing any operation."""
         return any(self._is_same_api(contract) and not contract.operations for contract in other.contracts)
 
     def list_effects(self, names: set[str]) -> list[Effect]:

@@ -46,7 +46,10 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
 
 
 def close_draft(integration: Integration, draft: Revision, event_kind: str, *, by: Person, keeps_text: bool) -> None:
-    """Make the version in force the newest. The caller has locked the draft."""
+    """Make the version in force the newest. The caller has locked the draft.
+
+    With `keeps_text`, the draft stays as a discarded version. Otherwise it is deleted.
+    """
     integration.current = integration.in_force
     _index_newest_version(integration)
     if keeps_text:
@@ -69,7 +72,10 @@ def record_draft_end(integration: Integration, draft: Revision, event_kind: str,
 
 @transaction.atomic
 def delete(integration: Integration, *, by: Person, if_match: str | None = None, seen_plan: str = "") -> None:
-    """Delete an integration with its draft, reviews and comments. Its audit log stays, with who signed what."""
+    """Delete an integration with its draft, reviews and comments. Its audit log stays, with who signed what.
+
+    `seen_plan` is the ETag of the deletion plan that the user was shown.
+    """
     permissions.require_writer(by, integration)
     integration = locks.lock_integration(integration.pk)
     plan = plan_deletion(integration)

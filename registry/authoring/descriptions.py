@@ -110,7 +110,10 @@ def _is_read_differently(stored: Description, incoming: importers.Description) -
 
 
 def _compute_fingerprint(description: importers.Description) -> str:
-    """Ignores paths, because Git hosts name the folder in an archive after the commit."""
+    """Hash the files and the selected operations.
+
+    Ignores paths, because Git hosts name the folder in an archive after the commit.
+    """
     return compute_digest(
         json.dumps([[*map(compute_digest, description.files.values())], sorted(description.options.only)]).encode()
     )
@@ -143,7 +146,10 @@ def _delete(draft: Revision, name: str) -> None:
 
 
 def _update_findings(draft: Revision, *changed: Description | None) -> None:
-    """The record's own save may have come first, and then didn't know of this description's secrets."""
+    """Check the draft again if one of these descriptions has secrets.
+
+    The record's own save may have come first, and then didn't know of this description's secrets.
+    """
     if any(description and description.options.get("secrets") for description in changed):
         integration = draft.integration
         findings = revisions.check_record_unredacted(draft, draft.record)

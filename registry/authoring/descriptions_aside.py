@@ -26,7 +26,10 @@ def store(draft_aside: DraftAside) -> None:
 def merge(
     draft_aside: DraftAside, newest: Revision, sides: Mapping[str, Side]
 ) -> tuple[dict[int, str], list[Conflict]]:
-    """Return the names of the descriptions that come back, by their keys, and those that both versions changed."""
+    """Return the names of the descriptions that come back, by their keys, and those that both versions changed.
+
+    `sides` decides conflicts by their paths. "mine" keeps the draft's description.
+    """
     assert draft_aside.revision.based_on is not None
     base_hashes = descriptions.load_hashes(draft_aside.revision.based_on)
     signed_hashes = descriptions.load_hashes(newest)

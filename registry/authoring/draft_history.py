@@ -1,4 +1,7 @@
-"""Stores what each save of a draft changed, and rebuilds the draft as it was."""
+"""Stores what each save of a draft changed, and rebuilds the draft as it was.
+
+A `FlatDraft` has the draft's values by their places. A change has one place, with its value before and after.
+"""
 
 import json
 from collections.abc import Iterable
@@ -20,6 +23,7 @@ def append(draft: Revision, after: FlatDraft, entry: DraftEdit, *, by: Person, a
         _place_comments(draft)
     draft.edit_count += 1
     entry.changes = put_first(map(remove_secrets, after.list_changes_since(flatten(draft))), entry.place)
+    # This is the response to the edit's request, which a repeat of that request gets again.
     if entry.answer:
         entry.answer = json.dumps(secret_text.change_texts(json.loads(entry.answer), secret_text.mask_unfinished))
     entry.revision, entry.number, entry.by, entry.at = draft, draft.edit_count, by, at

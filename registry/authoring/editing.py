@@ -55,6 +55,7 @@ def _differs(before: Draft, after: Draft) -> bool:
 
 
 def _derive(before: Draft, edited: Draft) -> Draft:
+    """Return the draft with the values that follow from the edit."""
     edited = fillers.unmark_renamed(before, edited)
     record = deriving.derive(before.record, edited.record)
     identities = edited.identities.follow(edited.record, record, has_only_grown=True)
@@ -62,6 +63,7 @@ def _derive(before: Draft, edited: Draft) -> Draft:
 
 
 def _save_beside_record(revision: Revision, after: Draft, entry: DraftEdit, *, by: Person) -> None:
+    """Store the line of history and the identities of an edit that leaves the record as it is. No event is logged."""
     flat = FlatDraft.from_document(revision.document, after.identities)
     draft_history.append(revision, flat, entry, by=by, at=timezone.now())
     revision.save(update_fields=("stored_identities", "edit_count"))

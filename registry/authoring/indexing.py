@@ -98,6 +98,7 @@ def set_finding_counts(integration: Integration, findings: Iterable[Finding], *,
     """Update the integration's columns with the number of findings. The caller saves it."""
     counts = Counter(finding.severity for finding in findings)
     integration.errors, integration.warnings = counts[Severity.ERROR], counts[Severity.WARNING]
+    # One number that sorts by errors first, and then by warnings.
     integration.findings_rank = min(integration.errors, MAX_RANKED) * 1_000 + min(integration.warnings, MAX_RANKED)
     integration.checked_at = at
 
@@ -142,6 +143,7 @@ def _build_party_rows(revision: Revision, record: DesignRecord, system_ids: dict
 
 def _build_contract_rows(revision: Revision, record: DesignRecord) -> list[IndexedContract]:
     integration = revision.integration
+    # The rules across integrations see the version in force, or the draft of one that was never approved.
     is_compared = integration.in_force_id in (None, revision.pk) and integration.state != Integration.State.RETIRED
     return [
         IndexedContract(

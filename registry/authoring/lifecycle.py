@@ -193,6 +193,7 @@ def _lock_with_request(integration: Integration) -> Integration:
 def _retire(
     integration: Integration, reason: str, *, by: Person, requester: Person | None = None, is_alone: bool = False
 ) -> None:
+    """Retire the integration. `is_alone` logs that a critical one was retired without a second person."""
     details: dict[str, Any] = {"reason": reason}
     if requester:
         details["requested_by"] = requester.username

@@ -44,7 +44,7 @@ def load_last_justifications(integration: Integration, record: DesignRecord, fin
         warnings = other_warnings
     justifications = {warning.key: last_texts[warning.key] for warning in warnings if warning.key in last_texts}
     unjustified = [warning for warning in warnings if warning.key not in justifications]
-    # A key names the warning's place, so a rename leaves both a warning and a justification over.
+    # A finding's key contains its path, so a rename leaves both a warning and a justification without a match.
     if unjustified and len(justifications) < len(last_texts):
         last_record = last_review.record
         for warning in unjustified:
@@ -55,7 +55,10 @@ def load_last_justifications(integration: Integration, record: DesignRecord, fin
 
 
 def _has_same_files(integration: Integration, record: DesignRecord, review: Review) -> bool:
-    """A justification of a key only holds for the files that this review had. Another file may have another key."""
+    """Whether the review had the same attachments and descriptions, and wasn't approved.
+
+    The justification of a secret in a file only holds for that file. Another may have another secret.
+    """
     reviewed_digests = {attachment.sha256 for attachment in review.record.attachments}
     if any(attachment.sha256 not in reviewed_digests for attachment in record.attachments):
         return False

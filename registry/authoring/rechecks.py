@@ -70,7 +70,10 @@ def _recheck(key: int) -> None:
 
 
 def _announce_keyless_writes(integration: Integration, findings: dict[Revision, list[Finding]]) -> None:
-    """Tell the owners once. Nobody looks for new findings in an approved record, and this one can cost money."""
+    """Warn of writes without an idempotency key.
+
+    Tell the owners once. Nobody looks for new findings in an approved record, and this one can cost money.
+    """
     for revision, own_findings in findings.items():
         if unsafe := [finding for finding in own_findings if finding.code == keyless_writes.CODE]:
             if not integration.are_keyless_writes_announced:

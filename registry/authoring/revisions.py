@@ -172,6 +172,7 @@ def save(
 
     `source` is the file it was imported from.
     With `pinned_release`, the fields that this release doesn't have keep their values.
+    The record's answers about a place that now has a value are dropped, unless `keeps_answers` is set.
     """
     permissions.require_writer(by, draft.integration)
     record = parse(document)
@@ -216,7 +217,10 @@ def check_record_unredacted(
     catalog: Catalog | None = None,
     planned_secrets: Mapping[str, str] | None = None,
 ) -> list[Finding]:
-    """Like `check_record`, but with the details of all other integrations, for storing."""
+    """Like `check_record`, but with the details of all other integrations, for storing.
+
+    `reuses` only makes the next check of a similar record faster.
+    """
     with scoping.lift_limits():
         catalog = catalog or entries.load_catalog(record, revision.integration_id)
         catalog = _select_secrets(catalog, revision, planned_secrets or {})
@@ -240,7 +244,10 @@ def _find_last_signed(revision: Revision) -> Revision | None:
 
 
 def _select_secrets(catalog: Catalog, revision: Revision, planned_secrets: Mapping[str, str]) -> Catalog:
-    """The catalog has those of the unapproved version, which say nothing about an approved one."""
+    """Return the catalog with the secrets in this version's API descriptions.
+
+    The stored ones are those of the unapproved version, so an approved one gets none of them.
+    """
     stored_secrets = {} if revision.approved_at else dict(catalog.description_secrets)
     secrets = [(name, places) for name, places in {**stored_secrets, **planned_secrets}.items() if places]
     return dataclasses.replace(catalog, description_secrets=tuple(secrets))

@@ -175,6 +175,7 @@ def _find_only_team(systems: dict[Side, System | None]) -> str:
 
 
 def choose_production() -> str:
+    """Return the slug of the first production environment, or else of the first one."""
     environments = load_environments()
     return max(environments, key=environments.__getitem__, default="production")
 
@@ -291,5 +292,5 @@ def _find[Entry: (System, Team)](model: type[Entry], name: str, path: str) -> En
 
 
 def _strip_spacing(name: str) -> str:
-    """C# Engine and C++ Engine have the same slug, but aren't the same system."""
+    """Return a name for comparing. Unlike a slug, it keeps C# Engine and C++ Engine apart."""
     return re.sub(r"[\s_.-]", "", name).casefold()

@@ -18,6 +18,7 @@ MAX_UNSURVEYED = timedelta(minutes=15)
 MAX_STORED_FINDINGS = 10_000
 """The maximum number of findings stored, the most severe first."""
 _LOCK = 7_316_402
+"""An arbitrary key for PostgreSQL's advisory lock."""
 
 
 def run() -> Survey | None:

@@ -30,6 +30,7 @@ from registry.notifications import draft_notices
 from registry.support.errors import Conflict
 
 Loss = tuple[Environment, SettingChange]
+"""A setting that was approved while the draft was put aside and that the draft would undo, with its environment."""
 
 
 @dataclass(frozen=True, slots=True)

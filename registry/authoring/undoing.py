@@ -1,6 +1,8 @@
 """Goes back and forth through one person's edits of a draft, and leaves those of colleagues alone.
 
 These functions run inside an edit (`editing.apply`), which holds the lock and saves the result.
+
+Edits with the same `turn` are taken back together. A side of a change is a list that begins with the value, or None.
 """
 
 from dataclasses import dataclass, field
@@ -70,6 +72,7 @@ def _take_back_newest(revision: Revision, candidates: QuerySet[DraftEdit]) -> Re
 
 
 def _find_obstacle(revision: Revision, edit: DraftEdit, flat: FlatDraft) -> str:
+    """Return the name of whoever has changed the edit's places since, or ""."""
     places = {change["place"] for change in edit.changes}
     added_items = [change["place"] for change in edit.changes if is_about_item(change) and change["before"] is None]
     later_edits = revision.edits.filter(number__gt=edit.number).select_related("by")

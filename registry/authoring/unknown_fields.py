@@ -1,4 +1,7 @@
-"""Keeps the fields of a record that a program can't send, because its token is pinned to a release without them."""
+"""Keeps the fields of a record that a program can't send, because its token is pinned to a release without them.
+
+`stored` is the whole record, `visible` what the program was shown of it, and `sent` what it sends back.
+"""
 
 from collections.abc import Sequence
 

@@ -112,6 +112,7 @@ def _judge(
     described: dict[str, list[Effect]] = {}
     own_effects: list[Effect] = []
     unused_effects: list[Effect] = []
+    # `expected` becomes the record as the new descriptions alone would leave it. What differs from it is an edit.
     expected = before
     for name, previous, current in changes:
         described[name] = []
