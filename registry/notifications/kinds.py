@@ -81,6 +81,7 @@ def _may_redrive_or_release(person: Person) -> bool:
 
 
 # fmt: off
+# The columns are the name, the reader's right, the nature and the urgency.
 # Reviews
 REVIEW_OPENED = NoticeKind("review.opened", may_read, REQUEST, 13, leads_to_change_set=True,
     waits_for=waiting_work.select_reviews_to_sign, announces=(TaskKind.SIGN, TaskKind.SIGN_CHANGE_SET))

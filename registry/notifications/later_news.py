@@ -21,4 +21,5 @@ def describe_file(notice: Notice) -> str:
 
 
 def _is_in_place(notice: Notice) -> Q:
+    """Select the rows of the integration and environment that the notice is about."""
     return Q(integration=notice.get_subject_id(Integration), environment=notice.get_subject_id(Environment))

@@ -1,4 +1,7 @@
-"""Notices to the leads of teams that a change affects, but that aren't asked to sign it."""
+"""Notices to the leads of teams that a change affects, but that aren't asked to sign it.
+
+A short review is one that only an approver signs besides the author. A reader is a system that reads its messages.
+"""
 
 from collections.abc import Collection
 

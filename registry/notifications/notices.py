@@ -42,7 +42,9 @@ def notify(
     fragment: str = "",
     about: Sequence[Model] = (),
 ) -> None:
-    """`target` is the address of a page, or a round, to which each recipient has a link of their own.
+    """Store a notice for each of the people who may open its page, and queue their e-mails.
+
+    `target` is the address of a page, or a round, to which each recipient has a link of their own.
 
     `about` is the subject: the rows that the functions of the kind look at. A round brings its integration.
     """
@@ -58,6 +60,7 @@ def notify_each(
     fragment: str = "",
     about: Sequence[Model] = (),
 ) -> None:
+    """Like `notify`, with a text for each person."""
     if isinstance(target, Review):
         about = [target.integration]
     if kinds.BY_NAME.get(kind.name) is not kind:
@@ -89,7 +92,10 @@ def notify_each(
 
 
 def delete_internal(person: Person) -> None:
-    """For someone who becomes external. A notice about a change set or a reorganisation may name any record."""
+    """Delete the notices of someone who becomes external, except those about integrations and dead letters.
+
+    A notice about a change set or a reorganisation may name any record.
+    """
     Notice.objects.filter(person=person).exclude(url__regex="^/(integrations|dead-letters)/").delete()
 
 

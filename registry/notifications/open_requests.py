@@ -36,7 +36,10 @@ def keep_open(notices: Iterable[Notice]) -> list[Notice]:
 
 
 def _list_tasks(person: Person) -> set[tuple[str, str]] | None:
-    """The inbox is a higher layer, so a setting names it. One that can't be read must not hold up the mail."""
+    """Return the kind and URL of the person's tasks, or None if they can't be read, which must not hold up the mail.
+
+    The inbox is a higher layer, so a setting names its function.
+    """
     try:
         with transaction.atomic():
             return set(import_string(settings.OPEN_TASKS)(person))

@@ -31,6 +31,7 @@ from registry.support import sealing
 TASK = "registry.tasks.deliver_outbox"
 MAIL = "mail"
 HINTS = "hints"
+"""The destination of messages that announce a new release over Valkey."""
 KINDS_BY_DESTINATION = {MAIL: ("mail", "secret_mail"), HINTS: ("release.published",)}
 MAX_WAIT = timedelta(minutes=10)
 MAX_AGE = timedelta(days=5)

@@ -14,6 +14,7 @@ from registry.support.page_paths import build_path
 
 
 def is_attended(job: RedriveJob) -> bool:
+    """Whether its requester may still control the redrive."""
     return permissions.may_control_redrive(job.requested_by, job)
 
 
@@ -79,7 +80,7 @@ def notify_redrive(job: RedriveJob, kind: NoticeKind, title: str, summary: str) 
 
 
 def announce_unattended() -> None:
-    """For redrives that already waited when their requester lost the right. Safe to run twice."""
+    """Tell stand-ins of redrives that already waited when their requester lost the right. Safe to run twice."""
     for job in RedriveJob.objects.awaiting_decision().select_related("requested_by"):
         is_unattended = not is_attended(job)
         outdated = RedriveJob.objects.filter(pk=job.pk, is_unattended=not is_unattended)

@@ -26,6 +26,7 @@ class Request:
     role: Role
     summary: Summary
     stands_out: bool = False
+    """Whether the change differs from that of the largest group of records in its change set."""
 
 
 def find_roles(review: Review, candidates: Candidates | None = None) -> dict[Person, Role]:
