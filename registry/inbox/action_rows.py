@@ -63,7 +63,7 @@ class Task(ActionRow):
 
 
 def get_page(url: str) -> str:
-    """The document of a version and its review are one subject."""
+    """Return the path by which rows are merged. The document of a version and its review count as one page."""
     path = urlsplit(url).path
     slug = find_integration_slug(path)
     if slug and path == build_path("design", slug):

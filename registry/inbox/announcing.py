@@ -67,6 +67,7 @@ def _load_visible_tasks(person: Person) -> list[Task]:
 
 @transaction.atomic
 def _look(watch_id: int) -> None:
+    """Announce one person's new tasks. While `is_backlog` is set, they are only noted."""
     watches = InboxWatch.objects.select_for_update(skip_locked=True, of=("self",)).select_related("person")
     watch = watches.filter(pk=watch_id).first()
     if watch is None:
@@ -76,6 +77,7 @@ def _look(watch_id: int) -> None:
     new_tasks = [task for key, task in tasks.items() if key not in watch.known_tasks]
     if new_tasks and not watch.is_backlog:
         task_mails.send(watch.person, _drop_announced(new_tasks, watch.person, since=watch.looked_at - NOTICE_LEAD))
+    # The value is the time until which a task stays known after it is gone.
     watch.known_tasks = {key: until for key, until in watch.known_tasks.items() if until > now.timestamp()}
     for key, task in tasks.items():
         watch.known_tasks[key] = (now + QUIET_TIME).timestamp() if task.kind in RECURRING_KINDS else 0

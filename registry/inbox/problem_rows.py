@@ -56,6 +56,7 @@ def describe_dead_letters(queues: Iterable[tuple[Any, QueueState]]) -> Iterator[
 
 
 def describe_overrides(overrides: Iterable[Override], by: Person) -> Iterator[Task]:
+    # The right is asked once for the user's own overrides, and once for those of others.
     may_review: dict[bool, bool] = {}
     for override in overrides:
         has_ended = override.ended_at is not None

@@ -86,6 +86,10 @@ def describe_stuck_reviews(reviews: Iterable[Review]) -> Iterator[Task]:
 
 
 def _build_promotion_tasks() -> Iterator[Task]:
+    """Yield a task for each version that waits for promotion, and one for all those of a change set.
+
+    A version that was itself rolled back there gets none. One that repeats rolled-back values gets a warning.
+    """
     promotions = (
         PendingPromotion.objects.waiting().with_rollback_flag().select_related("integration", "environment", "revision")
     )
