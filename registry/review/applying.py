@@ -34,7 +34,10 @@ def plan(request: record_plans.PlanRequest, *, by: Person) -> list[record_plans.
 def apply(
     request: record_plans.PlanRequest, *, states: Mapping[str, str], change_note: str, by: Person
 ) -> list[record_plans.Step]:
-    """`states` are those of an earlier plan by path. If one has changed since, nothing is saved."""
+    """Save and submit the files.
+
+    `states` are those of an earlier plan by path. If one has changed since, nothing is saved.
+    """
     permissions.require_importer(by)
     existing = Integration.objects.filter(slug__in=[get_stem(path) for path in request.files])
     for key in existing.order_by("pk").values_list("pk", flat=True):

@@ -41,7 +41,9 @@ def save_rule(
 ) -> ApprovalRule:
     """Create or update a rule. Open reviews keep the rule they were started with.
 
-    `systems`, `teams` and `tags` are slugs. Systems and teams must exist in the catalog.
+    `systems`, `teams` and `tags` are slugs. Systems and teams must exist in the catalog. `touches` and `within` are
+    sections of the record. `minimums` has the number of signatures by role. `threads_block` makes the approval wait
+    until all threads are resolved.
     """
     permissions.require_approval_rule_editor(by)
     validator = Validator()

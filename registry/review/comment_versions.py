@@ -41,7 +41,7 @@ def edit(comment: Comment, *, text: str, by: Person) -> None:
 
 
 def delete(comment: Comment, *, by: Person) -> None:
-    """Its suggestion goes with it. The thread stays open or resolved, as it was."""
+    """Delete a comment with its proposed value. The thread stays open or resolved, as it was."""
     require_writer(comment, by)
     _add_version(comment, "", "comment.deleted", by)
 

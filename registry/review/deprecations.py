@@ -11,6 +11,7 @@ from registry.notifications import change_set_notices
 
 MAX_VERSIONS = 10_000
 EVERY_TEAM = ""
+"""Stands for the team in the row that says that all users of the operation were told."""
 
 
 def announce(approved: Revision, previous: Revision | None) -> None:

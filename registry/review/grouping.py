@@ -47,6 +47,7 @@ def group(reviews: Sequence[Review], *, title: str, reason: str, by: Person) -> 
 
 
 def attach(entry: ChangeSetEntry, review: Review) -> None:
+    """Put the review into its entry of a set, with the summary that the set's page shows."""
     base = review.integration.in_force
     verdict = verdicts.judge_draft(base, review.revision)
     entry.summary = asdict(summarize(base.record if base else None, review.record, verdict))
@@ -111,6 +112,7 @@ def ask_for_signatures(change_set: ChangeSet, person: Person) -> None:
 
 
 def announce(change_set: ChangeSet, *, by: Person) -> None:
+    """Ask each signer of a submitted set once, and log the submission."""
     entries = change_set.entries.exclude(review=None).order_by("pk")
     slugs = list(entries.values_list("review__integration__slug", flat=True))
     requests = _list_requests(change_set)

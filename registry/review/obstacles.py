@@ -56,6 +56,7 @@ def _estimate_size(record: DesignRecord, slugs: tuple[str, ...]) -> int:
 
 @lru_cache(maxsize=256)
 def _get_known_sizes(digest: bytes) -> dict[str, int]:
+    """Return the cached sizes by environment of the part with this hash. The caller fills the dictionary."""
     return {}
 
 

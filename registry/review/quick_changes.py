@@ -20,6 +20,7 @@ class Preview:
     errors: list[Finding]
     new_warnings: list[Finding]
     meaning: str
+    """The statement that the author would sign."""
     review: Review
     """The unsaved review, which says who has to sign."""
 

@@ -55,6 +55,7 @@ def describe_worst(effects: Iterable[CallEffect]) -> str:
         for loss in effect.losses:
             if loss.share >= SERIOUS_SHARE:
                 sentence = f"{effect.contract}: {loss.sentence}".removeprefix(": ")
+                # The smallest tuple wins: the least distance from production, and then the largest share.
                 candidates.append((tuple(loss.counted.distance), -loss.share, sentence))
     return min(candidates)[-1] if candidates else ""
 

@@ -26,6 +26,7 @@ from registry.notifications import review_notices, sign_requests
 from registry.support.errors import Conflict, NotAllowed
 
 DueNudge = tuple[Review, Nudge.Kind, int]
+"""A review, whether to remind or escalate, and the turn: the number of the period of REMIND_AFTER_DAYS."""
 
 
 def remind(*, now: datetime | None = None) -> int:

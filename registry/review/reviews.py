@@ -283,6 +283,7 @@ def sign_confirmed(
             "Sections your signature covers have changed, so it can't be carried over.", "Read it and sign again."
         )
     forecast = forecast_approval(integration, review.record)
+    # The signatures that are missing after this one. A lead of both sides gives two at once.
     missing = sum(review.count_missing_signatures().values()) - len(offer.parts)
     forecast.require_as_seen(seen_forecast, is_last=not missing)
     meanings = [review.get_meaning(part.role) for part in offer.parts]

@@ -1,4 +1,7 @@
-"""The last week's calls of a record, from SDKs and telemetry. Only pages show them (ADR 56)."""
+"""The last week's calls of a record, from SDKs and telemetry. Only pages show them (ADR 56).
+
+`parts` are counts of calls, each for one contract and environment. `distance` orders them by closeness to production.
+"""
 
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable
