@@ -18,6 +18,7 @@ MAX_PAUSE_S = 60
 TRIAL_S = 30
 """After a pause, one task tries the destination. The others wait this long for its result."""
 REMEMBERED_S = 3_600
+"""How long after its pause a destination's failures still count as in a row."""
 
 _own_trials: ContextVar[set[str] | None] = ContextVar("own_trials", default=None)
 """The destinations that the running task tries after their pause. None outside a task."""
@@ -32,6 +33,7 @@ class Pause:
 
 @contextmanager
 def enforce() -> Iterator[None]:
+    """Make pauses apply inside the block. Outside of one, `find_problem` finds none and failures aren't recorded."""
     token = _own_trials.set(set())
     try:
         yield
