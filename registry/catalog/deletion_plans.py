@@ -47,6 +47,7 @@ class DeletionPlan:
             self.blockers.append(Blocker(f"{self.name} is in use by {noun}: {users}.", fix))
 
     def add_dependents(self, row: Model) -> None:
+        """Add the rows that refer to this one, as blockers or as losses."""
         for dependent in DEPENDENTS[type(row)]:
             names = list_names(dependent.model._base_manager.filter(**{dependent.lookup: row}), dependent.label)
             if dependent.fix:

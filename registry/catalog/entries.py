@@ -172,7 +172,10 @@ def save_environment(
 
 
 def _choose_second_person(slug: str, *, is_production: bool) -> str:
-    """An installation that has the rule of earlier releases also gives it to new environments."""
+    """Return the environment's stored rule on when a redrive needs a second person, or the default for a new one.
+
+    An installation that has the rule of earlier releases also gives it to new environments.
+    """
     rules = dict(Environment.objects.values_list("slug", "second_person"))
     if slug in rules:
         return rules[slug]

@@ -1,6 +1,8 @@
 """The data of the map, read from the index with a fixed number of statements.
 
 Each live version is on the map, each planned one with the state "proposed", and what runs without one as "unsigned".
+
+An `Agreement` is one version as the map draws it. In a row of `IndexedSystem`, `system` depends on `needed`.
 """
 
 from collections import defaultdict
@@ -93,6 +95,7 @@ def list_first_agreements(versions: QuerySet[Any], limit: int) -> list[Agreement
     rows = shorten(versions.values_list(*COLUMNS, loads), limit, "integrations")
     for *_, parts, loads_by_name in rows:
         for contract in parts["contracts"]:
+            # A contract is an array of `_PARTS`, which ends with its name.
             contract.append(loads_by_name.get(contract[-1]) or 0)
     return _build_agreements([row[:-1] for row in rows])
 

@@ -1,4 +1,4 @@
-"""Keeps a team whose members have to sign for platform, privacy or security."""
+"""Blocks the deletion of a team whose members are needed to sign for platform, privacy or security."""
 
 from dataclasses import replace
 
