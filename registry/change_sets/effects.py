@@ -8,6 +8,7 @@ def describe_forecast(forecast: Forecast) -> list[str]:
     sentences = [f"A contract has no URL in {environment.name}." for _, environment in forecast.missing_urls]
     for plan in forecast.notable:
         approval, *others = list_notes(plan)
+        # The environment serves an older version, so the approval also brings it earlier changes.
         is_catching_up = plan.is_behind and plan.makes_release
         if approval.is_warning or is_catching_up:
             sentences.append(str(approval))

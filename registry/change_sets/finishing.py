@@ -25,7 +25,10 @@ class Remainder:
 
 
 def find_remainder(change_set: ChangeSet, entries: Iterable[ChangeSetEntry]) -> Remainder:
-    """Adopted designs and applied files have no change to repeat."""
+    """Return the entries that still lack the set's change.
+
+    A set without a `kind` in its recipe, such as one of applied files, has no change to repeat.
+    """
     unfinished = {entry.integration_id: entry for entry in entries if _is_unfinished(entry)}
     if not unfinished or not change_set.submitted_at or "kind" not in change_set.recipe:
         return Remainder()

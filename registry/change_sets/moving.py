@@ -34,6 +34,7 @@ class Move:
 
     @property
     def has_other_changes(self) -> bool:
+        """Whether the two versions differ in more than the set's change."""
         assert self.entry.review is not None
         without_set = self.served if self.plan.step.action == Action.PROMOTE else self.source
         return without_set is not None and without_set.revision_id != self.entry.review.revision.based_on_id

@@ -1,4 +1,8 @@
-"""Starts a change set for the records that use one API of a provider."""
+"""Starts a change set for the records that use one API of a provider.
+
+A fact is a field of the API or of one operation, found by `route` and `path`. Its variants are the different values
+that the records have for it, and a use is one record's contract.
+"""
 
 from dataclasses import asdict
 from typing import Any

@@ -68,7 +68,7 @@ def describe_departure(entry: ChangeSetEntry) -> str:
 
 
 def explain_obstacle(entry: ChangeSetEntry, by: Person) -> str:
-    """The reason was written for the author, and can name other records."""
+    """Return the entry's obstacle, or "" for an external user who isn't the author: it can name other records."""
     if by.is_restricted and entry.change_set.author_id != by.pk:
         return ""
     return entry.obstacle

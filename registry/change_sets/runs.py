@@ -57,11 +57,15 @@ def queue(change_set: ChangeSet, action: Action, arguments: Mapping[int, Any], *
 
 
 def _build_signer(run: ChangeSetRun, entry_id: int) -> signing.TimestampSigner:
-    """Whoever can only write to the database must not be able to order a signature in somebody's name."""
+    """Return what signs the stored arguments of a step.
+
+    Whoever can only write to the database must not be able to order a signature in somebody's name.
+    """
     return signing.TimestampSigner(salt=f"change-set/{run.pk}/{run.action}/{run.by_id}/{entry_id}")
 
 
 def begin(run: ChangeSetRun) -> ChangeSetRun:
+    """Carry a small run out now, and leave a large one to the worker."""
     if run.steps.count() > acting.MAX_IN_REQUEST:
         queues.wake_worker(TASK)
         return run

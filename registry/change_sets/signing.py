@@ -29,6 +29,7 @@ class Choice:
     role: Role
     content_hash: str
     forecast: str
+    """The digest of what the approval would release. `statement` is the hash of the words that are signed."""
     statement: str
 
     def __str__(self) -> str:
@@ -43,11 +44,13 @@ class WaitingRecord:
     capacity: str
     """The role, and for whom it is signed."""
     meanings: list[str]
+    """The statement of each signature that the user would give."""
     effects: tuple[str, ...]
     new_warnings: list[tuple[str, str]]
     old_warnings: list[tuple[str, str]]
     """The message and justification of each warning that the version in force was already approved with."""
     is_last: bool
+    """Whether this signature would approve the version."""
     released_in: list[str]
 
 

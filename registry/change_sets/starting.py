@@ -45,7 +45,10 @@ Selection = QuerySet[Integration]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Source:
-    """What a set starts from, by slugs and codes."""
+    """What a set starts from, by slugs and codes. One of `draft`, `environment`, `system`, `rule` and `values` is set.
+
+    `successor` replaces `system`, and `provider` limits `values` to the contracts of that system.
+    """
 
     draft: str = ""
     environment: str = ""

@@ -35,7 +35,10 @@ def preview(entry: ChangeSetEntry, *, by: Person) -> None:
 
 
 def _provide_edits(entry: ChangeSetEntry, revision: Revision) -> None:
-    """Copied edits hold the record's other items and properties, so they only fit the version they were made for."""
+    """Give the entry its edits, unless it has some that still fit.
+
+    Copied edits hold the record's other items and properties, so they only fit the version they were made for.
+    """
     recipe = entry.change_set.recipe
     is_outdated = entry.preview.get("edited_hash", revision.content_hash) != revision.content_hash
     if is_outdated and (recipe["kind"] == "copy" or "continues" in recipe):
@@ -49,6 +52,7 @@ def _provide_edits(entry: ChangeSetEntry, revision: Revision) -> None:
 
 
 def _is_known_draft(recipe: Recipe, draft: Revision) -> bool:
+    """Whether the draft is left over from the set that this one continues, and is unchanged since."""
     return recipe.get("own_drafts", {}).get(str(draft.pk)) == draft.etag
 
 
