@@ -18,6 +18,7 @@ Fields = dict[str, Any]
 FindDraft = Callable[[str], DesignRecord | None]
 """Returns the newest text of an integration's record, which may still be in a file."""
 LOCK_KEY = 0x636F6E66
+"""The key of the advisory lock: "conf" in ASCII."""
 Names = Annotated[list[str], AfterValidator(lambda names: sorted(set(names)))]
 """Texts whose order doesn't matter."""
 
@@ -127,7 +128,10 @@ class Resource[Row: models.Model]:
         return ""
 
     def list_differences(self, row: Row, fields: Fields) -> list[str]:
-        """An earlier release may have stored a text unmasked, so both forms count as the same."""
+        """Return the names of the fields that differ from the row.
+
+        An earlier release may have stored a text unmasked, so both forms count as the same.
+        """
         stored_fields, masked_fields = self.read(row), self.mask(fields)
         return [name for name in fields if stored_fields[name] not in (fields[name], masked_fields[name])]
 

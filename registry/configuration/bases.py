@@ -42,7 +42,10 @@ class PulledFile:
         self._before = _hash_list(resource)
 
     def find_undone_changes(self, key: tuple[str, ...], row: Any, replaced: Fields) -> list[Problem]:
-        """`replaced` has the stored values that the file would change. Without a row, it would create the entry."""
+        """Return a problem for each change since the pull that the entry would undo.
+
+        `replaced` has the stored values that the file would change. Without a row, it would create the entry.
+        """
         resource = self.resource
         way_out = f'If you mean to undo it, remove the line "# base of {resource.name}".'
         known = self._known.get(_hash(resource.get_key(resource.read(row)) if row else key))

@@ -214,7 +214,7 @@ class DeadLetterSources(Resource[DeadLetterSource]):
         return differences
 
     def read_kept(self, row: DeadLetterSource) -> Fields:
-        """The agreement to one mode doesn't cover another."""
+        """Don't keep `agreed`, because the agreement to one mode doesn't cover another."""
         return self.read(row) | {"agreed": False}
 
     def find_delay(self, fields: Fields, find_draft: FindDraft) -> str:

@@ -25,6 +25,7 @@ class Folder:
 
     configuration: Mapping[str, str]
     prune: bool
+    """Whether entries that a list in the files lacks are deleted."""
     records: record_plans.PlanRequest
 
     def find_draft(self, slug: str) -> DesignRecord | None:

@@ -23,6 +23,7 @@ from registry.support.errors import DomainError, Invalid
 
 MAX_CHANGES = 2_000
 MAX_ROUNDS = 10
+"""How often refused changes are tried."""
 
 
 @dataclass(slots=True)
@@ -37,6 +38,7 @@ class Change:
     before: Fields = field(default_factory=dict)
     after: Fields = field(default_factory=dict)
     delay: str = ""
+    """What a new entry has to wait for. It isn't created yet."""
     note: str = ""
     secret: str = field(default="", repr=False)
 
