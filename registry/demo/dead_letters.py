@@ -26,6 +26,7 @@ def load_dead_letters(people: dict[str, Person], write: Callable[[str], object])
         return
     config, now = letters.load_config(), timezone.now()
     demo_letters = fill_stream(now)
+    # These are usernames of people.yaml.
     administrator, keeper = people["ivy"], people["lucas"]
     integration = Integration.objects.select_related("in_force").get(slug=INTEGRATION)
     for environment in Environment.objects.filter(slug__in=("production", "staging")):

@@ -100,4 +100,5 @@ def _iter_hour_totals(traffic: dict[str, Any]) -> Iterator[tuple[int, Counters]]
         )
         calls, failures, retries = calls + minute_calls, failures + minute_failures, retries + minute_failures * 2
         rejected += minute_failures // 2 if minute_failures > minute_calls // 2 else 0
+        # The figures are made up. They only have to look plausible in a chart.
         yield 59 - minute, Counters(calls, failures, retries, rejected, failures // 4)

@@ -95,6 +95,7 @@ def compute_rate(traffic: Traffic, at: datetime) -> float:
     at = at.astimezone(UTC)
     hour = at.hour + at.minute / 60
     daily = math.cos((hour - BUSIEST_HOUR_UTC) / 24 * math.tau)
+    # Both waves peak at 1. Day 4.5 of the week is Friday noon.
     weekly = math.cos((at.weekday() + hour / 24 - 4.5) / 7 * math.tau)
     return traffic.per_minute * (1 + 0.3 * daily + 0.08 * weekly)
 

@@ -104,6 +104,7 @@ def _round_randomly(number: float, rng: random.Random) -> int:
 
 
 def _add_calls(sample: Sample, calls: int, failure_share: float, median_ms: float, rng: random.Random) -> Sample:
+    """Return the totals with further calls, whose latencies are log-normal. `latency` ends with their sum."""
     distribution = NormalDist(math.log(median_ms), LATENCY_SIGMA)
     shares_below = [*(distribution.cdf(math.log(limit)) for limit in LATENCY_BUCKETS_MS), 1.0]
     if calls <= MAX_DRAWS:
