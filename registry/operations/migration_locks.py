@@ -42,6 +42,7 @@ class Locks:
         return execute(statement, *rest)
 
     def prepare_retry(self, error: OperationalError) -> None:
+        """End the failed transaction, and have the next one lock the tables that it named."""
         # Django leaves a migration's transaction open if one of its deferred statements fails.
         while connection.atomic_blocks:
             connection.atomic_blocks[-1].__exit__(type(error), error, None)

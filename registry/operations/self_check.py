@@ -43,6 +43,7 @@ class Result:
     code: str = ""
     """What everyone may learn, if that is more than the state. `text` can contain names of hosts and people."""
     stops_work: bool = False
+    """Whether *Problems* shows it as broken, even if its check doesn't stop work."""
 
 
 @dataclass(frozen=True, slots=True)

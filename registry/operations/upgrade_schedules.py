@@ -1,4 +1,8 @@
-"""Begins the schedules that weren't watched before the upgrade, so that no earlier run is reported as missed."""
+"""Begins the schedules that weren't watched before the upgrade, so that no earlier run is reported as missed.
+
+A schedule says when a contract's files are due, and a run is one such time. `terms` are a contract's in one
+environment.
+"""
 
 from datetime import datetime, timedelta
 from typing import Any
@@ -31,6 +35,7 @@ def begin_watching() -> None:
 
 
 def _was_watched(timing: Timing) -> bool:
+    """Whether the release before the upgrade already watched this schedule."""
     schedule = schedules.read(timing.schedule)
     if not schedule.is_understood:
         schedule = schedules.read(f"{timing.schedule} at 00:00")
