@@ -12,7 +12,10 @@ from registry.search import search_entries
 
 
 def hand_over(parties: QuerySet[IndexedParty], team: Team, *, by: Person) -> None:
-    """The caller has locked the parties' integrations."""
+    """Give the parties' rights to the team. The caller has locked their integrations.
+
+    A party's `team_slug` is the team with the rights. After a handover, `named_team_slug` is the one in the record.
+    """
     rows = IndexedParty.objects.filter(pk__in=list(parties.exclude(team_slug=team.slug).values_list("pk", flat=True)))
     team_in_record = Coalesce("named_team_slug", "team_slug")
     handovers = {}

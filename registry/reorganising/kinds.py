@@ -56,6 +56,8 @@ class Transfer:
 
 @dataclass(frozen=True, slots=True)
 class Move:
+    """A system goes to another team."""
+
     system: System
     team: Team
 
@@ -106,7 +108,7 @@ class Move:
 
 @dataclass(frozen=True, slots=True)
 class Merger:
-    """The old team stays in the catalog, empty, because signed records name it."""
+    """One team joins another. The old team stays in the catalog, empty, because signed records name it."""
 
     old_team: Team
     team: Team
@@ -180,6 +182,8 @@ class Merger:
 
 @dataclass(frozen=True, slots=True)
 class Leaving:
+    """A successor gets the teams, integrations and machine accounts of someone who leaves."""
+
     leaver: Person
     successor: Person
 
@@ -273,7 +277,7 @@ Change = Move | Merger | Leaving
 
 
 def load(kind: str, subject: str, target: str, *, by: Person) -> Change:
-    """Raises Invalid."""
+    """Return the change for a request. `subject` and `target` are slugs or usernames. Raises Invalid."""
     if kind == Reorganisation.Kind.MOVE:
         return Move(_find(System, "subject", slug=subject), _find_receiving_team(target))
     if subject == target:

@@ -25,7 +25,10 @@ class _NeedsSecondPerson(Exception):
 
 @transaction.atomic
 def start(kind: str, subject: str, target: str, *, by: Person, seen: str) -> Reorganisation:
-    """`seen` is the fingerprint of the preview that the user has read."""
+    """Carry a reorganisation out, or store it as a request if it needs a second person.
+
+    `seen` is the fingerprint of the preview that the user has read.
+    """
     permissions.require_catalog_editor(by)
     row = Reorganisation(kind=kind, subject=subject, target=target, requested_by=by, requested_at=timezone.now())
     change, preview = _prepare(row, seen)
