@@ -27,7 +27,10 @@ class FittingPattern(NamedTuple):
 
 
 def find_patterns(path: str) -> list[FittingPattern]:
-    """The pattern with the most fixed characters comes first. One without any, such as `*`, fits nothing."""
+    """Return the patterns that fit a file's name.
+
+    The pattern with the most fixed characters comes first. One without any, such as `*`, fits nothing.
+    """
     name = re.split(r"[/\\]", path)[-1]
     if not _SIGN_OF_FILE_NAME.search(name):
         return []

@@ -53,6 +53,7 @@ REQUEST_ID = re.compile(r"(?=.*\d)[A-Za-z0-9][A-Za-z0-9._:@/+=-]{7,99}")
 
 SET_LIMITS = "SELECT set_config('statement_timeout', %s, true), set_config('enable_seqscan', 'off', true)"
 
+# `tier` is 0 for an exact title, 1 for a title with all words, and 2 for any other match.
 ENTRIES = """
 SELECT asked.kind, best.fitting, best.tier, entry.pointer, entry.title, entry.anchor, entry.lines,
        integration.slug, integration.name, integration.state,
@@ -86,6 +87,7 @@ SELECT id, integration_id, title, vector FROM registry_searchentry
 WHERE asked.kind = '{kind}' AND kind = '{kind}' {outside_sample} {in_order}
     AND vector @@ CASE WHEN querytree(words) IN ('', 'T') THEN '@in={kind}'::tsquery && words ELSE words END
 """
+# The sample is the entries whose ID is a multiple of SAMPLE_STEP.
 # An index collects all matches before it returns the first. If the sample has enough, the others are never collected.
 OF_SAMPLE = """
 SELECT id, integration_id, title, vector FROM registry_searchentry
@@ -237,6 +239,7 @@ def _search_entries(question: SearchQuery, limit: int) -> list[Group]:
         cursor.execute(_build_sql(kinds, question), params)
         all_rows = cursor.fetchall()
     groups = []
+    # A row of ENTRIES is the kind, its number of matches, the tier, and then the arguments of `_build_hit`.
     for (kind, count), rows in groupby(all_rows, key=itemgetter(0, 1)):
         entries = list(rows)
         hits = _build_hits(question.terms, kind, [entry[3:] for entry in entries])

@@ -72,8 +72,10 @@ class SearchQuery:
     text: str = ""
     terms: tuple[Term, ...] = ()
     without: tuple[Term, ...] = ()
+    """The excluded terms."""
     kinds: tuple[str, ...] = ()
     marks: tuple[str, ...] = ()
+    """The filters other than `in:`, such as `@team=payments`."""
     without_marks: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
 

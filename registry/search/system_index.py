@@ -29,7 +29,7 @@ def build_rows(revision: Revision, record: DesignRecord, catalog: Mapping[str, s
 
 
 def are_stored(revision: Revision, rows: list[IndexedSystem]) -> bool:
-    """Most edits change no system, and reading these rows costs less than writing them."""
+    """Whether the version has these rows already. Most edits change no system, and reading is cheaper than writing."""
     stored = revision.indexed_systems.order_by("pk").values_list(*Involvement._fields)
     involvements = [Involvement._make([*columns, tuple(spellings)]) for *columns, spellings in stored]
     return involvements == list(map(attrgetter(*Involvement._fields), rows))
