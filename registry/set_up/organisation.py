@@ -225,5 +225,6 @@ def _validate_environments(validator: Validator, titles: Sequence[str]) -> dict[
 
 
 def lock() -> Organisation:
+    """Return the organisation's row, locked. It is created if there is none."""
     organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
     return organisation
