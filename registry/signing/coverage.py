@@ -8,7 +8,7 @@ from registry.access.signers import Signers, get_signed_ids
 from registry.models import FIVE_ROLES, SIDES, TEAM_ROLES, Person, Review, Role
 
 PRIORITY = (Role.AUTHOR, Role.APPROVER, Role.CONSUMER_LEAD, Role.PROVIDER_LEAD, *TEAM_ROLES)
-"""The order in which roles are filled. Every rule needs the first two."""
+"""The order in which roles are filled. An approval rule always needs the first two."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -66,7 +66,9 @@ def decide(
     *,
     same_meaning: bool,
 ) -> Decision:
-    """Rules are matched for both versions and each role gets the higher number, so a change can't choose its rule.
+    """Return the requirement, and why the review isn't short.
+
+    Rules are matched for both versions and each role gets the higher number, so a change can't choose its rule.
 
     `same_meaning` is the author's claim about new words.
     """
@@ -215,7 +217,10 @@ class _Matcher:
 
 
 def _choose_mode(organisation: Organisation, author: Person) -> ReviewMode:
-    """Working alone removes the second person, but gives no one the right to approve."""
+    """Return the review mode for this author.
+
+    Working alone removes the second person, but gives no one the right to approve.
+    """
     mode = ReviewMode(organisation.review_mode)
     if mode == ReviewMode.ALONE and not permissions.has_permission(author, "approve_revision"):
         return ReviewMode.ONE_APPROVER
@@ -236,6 +241,7 @@ def _load_tag_history(base: Revision | None, draft: Revision) -> list[frozenset[
 
 
 def _combine(previous: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
+    """Return a requirement with the higher number of signatures for each role."""
     minimums = Counter(previous["minimums"]) | Counter(new["minimums"])
     if previous["rule"] == new["rule"]:
         return new | {"minimums": new["minimums"] | minimums}
