@@ -33,7 +33,10 @@ def slugify(text: str, *, max_length: int = 100) -> str:
 
 
 def derive_slug(name: str) -> str:
-    """A name that can't be transliterated keeps its Latin words, and gets a checksum: api-5f0c2a91 for `注文 API`."""
+    """Return a slug for a name, or "" if it has no letter or digit.
+
+    A name that can't be transliterated keeps its Latin words, and gets a checksum: api-5f0c2a91 for `注文 API`.
+    """
     if is_slug(name):
         return name
     letters = "".join(filter(str.isalnum, unicodedata.normalize("NFKC", name).casefold()))

@@ -10,7 +10,7 @@ KINDS: Mapping[str, type] = {"dict_type": dict, "list_type": list}
 
 
 def validate[Model: BaseModel](model: type[Model], fields: Any) -> Model:
-    """Replaces such nulls in `fields`. A valid body is only read once. Raises ValidationError."""
+    """Validate `fields`, in which such nulls are replaced. A valid body is only read once. Raises ValidationError."""
     try:
         return model.model_validate(fields)
     except ValidationError as error:

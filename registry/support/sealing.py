@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from django.conf import settings
 
 NONCE_BYTES = 12
+# The purposes. Each has its own key, which is derived from SECRET_KEY and this text.
 LETTERS = "letters"
 BROKERS = "brokers"
 WEBHOOKS = "webhooks"
