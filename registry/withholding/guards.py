@@ -18,12 +18,18 @@ RELEASE_WARNING = "This version contains withheld text. Services receive their s
 
 
 def refuse_in_record(record: DesignRecord) -> None:
-    """Nobody can sign what they can't read, and a marker must not replace a value."""
+    """Refuse a record with withheld text or a marker.
+
+    Nobody can sign what they can't read, and a marker must not replace a value.
+    """
     _refuse(pointers.iter_texts(record))
 
 
 def refuse_typed(fields: Mapping[str, object], before: Mapping[str, object] | None = None, *, slug: str = "") -> None:
-    """For a row of an editable table, which is shown unmasked. A value that stays as it was is left alone."""
+    """Refuse withheld text or a marker in typed fields, unless they are the same as `before`.
+
+    This is for the rows of editable tables, which are shown unmasked.
+    """
     if not before:
         _refuse({"slug": slug, **fields}.items())
     else:

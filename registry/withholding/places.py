@@ -186,6 +186,7 @@ def _build_condition(column: Field[Any, Any], withheld: WithheldText) -> Q:
     text: Func = Cast(column.name, TextField())
     if column.get_internal_type() == "BinaryField" and column.name in columns.FILE_COLUMNS:
         text = Func(column.name, Value("escape"), function="encode", output_field=TextField())
+        # A ZIP file begins like this. It is compressed, so it is always a candidate.
         condition = Q(StartsWith(text, "PK"))
         if not all(map(str.isascii, clues)):
             clues = clues | {"\\"}  # That is how `encode` begins any other character.
