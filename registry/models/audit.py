@@ -43,6 +43,7 @@ class EventQuerySet(models.QuerySet["Event"]):
         following = Event.objects.filter(chain=chain, sequence=OuterRef("sequence") + 1, kind=SAVED, **alike)
         others = Event.objects.filter(chain=chain, sequence__lt=OuterRef("sequence")).exclude(kind=SAVED, **alike)
         archived = ChainCheckpoint.objects.filter(chain=chain)
+        # The number of the event before this series of saves, or else of the last archived one, or 0.
         before = Coalesce(
             *(Subquery(queryset.order_by("-sequence").values("sequence")[:1]) for queryset in (others, archived)), 0
         )
@@ -54,6 +55,7 @@ class Event(models.Model):
     """Who changed what, when and from where, with the values before and after."""
 
     chain = models.CharField(max_length=100)
+    """The slug of its integration, or "registry". A trigger sets `sequence`, `at` and both hashes."""
     sequence = models.PositiveBigIntegerField(db_default=0)
     at = models.DateTimeField(db_default=Now())
     actor = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")

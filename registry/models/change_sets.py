@@ -69,7 +69,7 @@ class ChangeSetEntry(models.Model):
 
     @property
     def decision_key(self) -> str:
-        """A decision only holds for the version that it was made about."""
+        """Identifies the author's decision on its doubts, which only holds for the version that it was made about."""
         return f"{self.pk}:{self.preview.get('edited_hash')}"
 
 
@@ -104,6 +104,7 @@ class ChangeSetStep(models.Model):
     run = models.ForeignKey(ChangeSetRun, on_delete=models.CASCADE, related_name="steps")
     entry = models.ForeignKey(ChangeSetEntry, on_delete=models.CASCADE, related_name="steps")
     signed_arguments = models.TextField(blank=True)
+    """The step's arguments, signed so that nobody can forge them in the database. Emptied once it is done."""
     done_at = models.DateTimeField(null=True)
     refusal = models.TextField(blank=True)
 

@@ -10,7 +10,10 @@ from .checks import SLUG
 
 
 class CustomField(models.Model):
-    """An integration's values are part of its design record, and a system's are in its row."""
+    """The definition of one field.
+
+    An integration's values are part of its design record, and a system's are in its row.
+    """
 
     class Subject(models.TextChoices):
         INTEGRATION = "integration", "Integrations"

@@ -16,6 +16,7 @@ class FileFeed(models.Model):
     environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
     contract = models.CharField(max_length=100)
     reported_since = models.DateTimeField(null=True)
+    """Since when jobs report its files. `listed_since` is the same for a check that lists the folder."""
     listed_since = models.DateTimeField(null=True)
     listed_at = models.DateTimeField(null=True)
     """When the last complete listing of the folder began."""

@@ -96,7 +96,7 @@ def paginate_values(
 
 
 def count_capped(rows: models.QuerySet[Any], *, up_to: int) -> Func:
-    """Count `select_rows` for a row of the outer query, up to `up_to` + 1. `select_rows` must have one column."""
+    """Count `rows` for a row of the outer query, up to `up_to` + 1. `rows` must have one column."""
     return Func(ArraySubquery(rows[: up_to + 1]), function="cardinality", output_field=models.IntegerField())
 
 

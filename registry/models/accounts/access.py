@@ -1,4 +1,7 @@
-"""The access mode of the installation."""
+"""The access mode of the installation.
+
+In strict mode, architects edit only their own integrations, and fewer people read dead letters.
+"""
 
 from django.db import models
 from django.db.models import Q

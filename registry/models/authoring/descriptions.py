@@ -38,6 +38,7 @@ class Description(models.Model):
     document = models.JSONField(default=dict)
     """What was imported, to tell later changes of the description from edits of the record."""
     options = models.JSONField(default=dict)
+    """How it was imported, such as the selected operations. `registry.authoring.descriptions.save` has the keys."""
     notes = models.JSONField(default=list)
     """What was not imported, and conflicts with the record."""
     comparison = models.JSONField(null=True)
@@ -96,6 +97,7 @@ class FollowedSource(models.Model):
     sealed_credential = models.BinaryField(null=True)
     contract = models.CharField(max_length=100, blank=True)
     only = models.JSONField(default=list)
+    """The operations, tags or channels to import. Empty for all."""
     main_file = models.CharField(max_length=300, blank=True)
     schedule = models.CharField(max_length=10, choices=Schedule)
     due_at = models.DateTimeField(null=True)

@@ -34,6 +34,7 @@ class DescriptionAside(models.Model):
     content = models.BinaryField()
     saved_at = models.DateTimeField()
     other_columns = models.JSONField()
+    """The remaining columns of its `Description`. `entries` has those of each `ReferenceEntry`."""
     entries = models.JSONField()
 
     class Meta:

@@ -130,8 +130,10 @@ class IndexedSystem(models.Model):
     role = models.CharField(max_length=20)
     system = models.CharField(max_length=300, blank=True)
     needed = models.CharField(max_length=300, blank=True)
+    """The system on which `system` depends here, if any."""
     subject = models.CharField(max_length=300, blank=True)
     spellings = ArrayField(models.TextField(), default=list)
+    """For a name in free text that matches no system: what a new one would have to be called."""
 
     objects = IndexedSystemQuerySet.as_manager()
 
@@ -164,6 +166,7 @@ class IndexedContract(models.Model):
     provider_requests_per_minute = models.PositiveIntegerField(null=True)
     provider_limit_is_shared = models.BooleanField(null=True)
     environments = models.JSONField(default=dict)
+    """The numbers that differ in single environments."""
     # Whether the row is selected by IndexQuerySet.compared. Stored here so that call chains can be followed with an
     # index.
     is_compared = models.BooleanField(default=False)

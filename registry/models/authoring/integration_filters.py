@@ -24,6 +24,7 @@ def get_manager(model: str) -> Any:
 
 
 def list_conditions_now(filters: Mapping[str, AnyOf]) -> list[Any]:
+    """Return the conditions for the filters, which the newest version or a live one has to meet."""
     conditions: list[Any] = []
     for name in ("type", "criticality"):
         if filters[name]:
@@ -61,6 +62,7 @@ def select_periods_on(day: date, filters: Mapping[str, AnyOf]) -> models.QuerySe
 
 
 def was_checked_before(name: str, day: str) -> Q:
+    """Match what was neither changed nor confirmed since the day began. `name` is the filter's, for errors."""
     start = datetime.combine(parse_day(name, day), time.min, UTC)
     return Q(updated_at__lt=start) & (Q(confirmed_at=None) | Q(confirmed_at__lt=start))
 
@@ -88,6 +90,7 @@ def _ever_had(parties: Any) -> Q:
 
 
 def _states_value(name: str, choices: list[str]) -> Q:
+    """Match the integrations whose newest version or a live one has one of these types or criticalities."""
     periods = LivePeriod.objects.now().filter(integration=OuterRef("pk"))
     matching = periods.filter(**{f"revision__document__overview__{name}__in": choices})
     return Q(**{f"{name}__in": choices}) | Q(ExistsForRow(matching), has_other_live_values=True)

@@ -30,6 +30,7 @@ class Revision(models.Model):
 
     integration = models.ForeignKey(Integration, on_delete=models.PROTECT, related_name="revisions")
     number = models.PositiveIntegerField()
+    """Counts the integration's versions from 1. People see `major` and `minor` instead."""
     major = models.PositiveIntegerField()
     minor = models.PositiveIntegerField()
     state = models.CharField(max_length=10, choices=State, default=State.DRAFT)
@@ -42,6 +43,7 @@ class Revision(models.Model):
     edit_count = models.PositiveIntegerField(default=0, db_default=0)
     """The number of the newest edit in its history."""
     lock_version = models.PositiveIntegerField(default=1)
+    """Rises with each change of the draft, and is part of the ETag."""
     based_on = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="+")
     first_number = models.PositiveIntegerField(null=True)
     """For a draft that was put aside and taken up: the `number` with which it began."""
@@ -130,7 +132,7 @@ class Revision(models.Model):
         return place.pointer if place else None
 
     def find_place_id(self, pointer: str) -> str:
-        """Return "" if the record has nothing there."""
+        """Return the ID of the place at a pointer, which a rename doesn't change, or "" if there is none."""
         place = RecordNode.from_record(self.record, self.identities).find(pointer)
         return place.id if place else ""
 

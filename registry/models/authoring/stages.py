@@ -22,7 +22,10 @@ RUNNING_STAGES = (Stage.CONNECTED, Stage.SIGNED, Stage.IN_REVIEW, Stage.UNSIGNED
 
 
 def is_live_in_production(path: str = "") -> Q:
-    """`path` leads from the query's rows to their integration, such as "revision__integration__"."""
+    """Return the condition that production serves a version of the integration.
+
+    `path` leads from the query's rows to their integration, such as "revision__integration__".
+    """
     periods = LivePeriod.objects.now().filter(integration=OuterRef(f"{path}pk"), environment__is_production=True)
     return Q(ExistsForRow(periods))
 
@@ -33,7 +36,10 @@ def runs_unsigned(path: str = "") -> Q:
 
 
 def is_unsigned_version(revision: str = "revision") -> Q:
-    """Return the condition that a version stands for an integration that runs unsigned."""
+    """Return the condition that an integration runs unsigned, and this is its version in force, or else its newest.
+
+    `revision` is the field with the version, or "pk" in a query of versions.
+    """
     path = "integration__" if revision == "pk" else f"{revision}__integration__"
     return runs_unsigned(path) & Q(**{revision: Coalesce(F(f"{path}in_force"), F(f"{path}current"))})
 

@@ -15,8 +15,10 @@ class Survey(models.Model):
 
     taken_at = models.DateTimeField()
     covers = models.DateTimeField(null=True)
+    """The time of the newest change or release that it has seen."""
     integrations = models.PositiveIntegerField()
     found = models.PositiveIntegerField()
+    """The number of findings, of which not all may be stored."""
 
     class Meta:
         ordering = ("-id",)
@@ -42,6 +44,7 @@ class SurveyFinding(models.Model):
     message = models.TextField()
     fix = models.TextField(db_column="mend")
     elsewhere = models.JSONField(default=list)
+    """The related places in other integrations, as the fields of `RelatedPlace`."""
     cause = models.TextField(default="", db_default="")
     """The system, topic or event by which the findings of a rule are grouped."""
     involved_slugs = ArrayField(models.TextField(), null=True)

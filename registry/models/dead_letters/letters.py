@@ -285,6 +285,7 @@ class DeadLetter(GuessedFailure):
     placed_at = models.DateTimeField(null=True)
     """The message's timestamp at the broker, by which it is recognized in a log that was restored."""
     harvested_at = models.DateTimeField()
+    """When the registry collected it."""
 
     unsettled_count = models.PositiveIntegerField(null=True)
     """How often the queue had delivered the message before, while the queue may still deliver it again; null

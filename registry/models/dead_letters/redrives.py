@@ -86,7 +86,7 @@ class RedriveJob(models.Model):
 
     source = models.ForeignKey(DeadLetterSource, on_delete=models.PROTECT, related_name="redrives")
     destination = models.CharField(max_length=300, blank=True, db_default="")
-    """"" for the source's topic. Read `topic` instead."""
+    """Empty for the source's topic. Read `topic` instead."""
     destination_kind = models.CharField(max_length=20, blank=True, db_default="")
     further_destinations = models.JSONField(default=dict, db_default={})
     """The kind of each other topic to which it sends."""
@@ -113,6 +113,7 @@ class RedriveJob(models.Model):
     """The current wave. 0: one message; 1: ten more; 2: the rest."""
     needs_second = models.BooleanField(default=False)
     second_because = models.CharField(max_length=500, blank=True)
+    """Why a second person has to approve it."""
     requested_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     requested_at = models.DateTimeField()
     approved_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")

@@ -147,6 +147,7 @@ class DeadLetterSource(models.Model):
     sealed_key = models.BinaryField()
     """The key that encrypts the payloads, itself encrypted with the installation's key."""
     depth = models.PositiveBigIntegerField(null=True)
+    """The number of messages at the broker, as of the last count."""
     oldest_at = models.DateTimeField(null=True)
     open_since = models.DateTimeField(null=True)
     """When the oldest message without a decision failed, as of the last count."""

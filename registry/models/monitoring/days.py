@@ -37,6 +37,7 @@ def load(integration: Integration, systems: Collection[str]) -> list[CountedCall
     now = timezone.now()
     served = TrafficDay.objects.filter(integration=integration).annotate(system_slug=Value(""))
     unserved = UnservedDay.objects.filter(integration_name=integration.slug, system__slug__in=systems)
+    # Both tables get a column `system_slug`, so that they can be united.
     tables = (served, unserved.annotate(system_slug=F("system__slug")))
     first, second = (rows.filter(day__gte=find_first_day(now)).values(*_COLUMNS) for rows in tables)
     return [_read_day(row, now) for row in first.union(second, all=True).order_by()]

@@ -104,6 +104,7 @@ class Health:
 
     @property
     def total(self) -> Reading | None:
+        # Contracts with the same pair in telemetry share their calls, which must only count once.
         distinct = {(reading.environment_id, reading.pair or reading.contract): reading for reading in self.readings}
         return add_up(list(distinct.values())) if distinct else None
 
@@ -116,6 +117,7 @@ class Health:
 
 
 def _choose_readings(selected: Mapping[str, Any]) -> dict[Place, Reading]:
+    """Return a reading for each place, from SDKs or telemetry. `_HEALTH` has the columns of the rows in `selected`."""
     # The first reports of the window have calls from before it, on average of half their interval.
     starts_s = selected["starts_s"] - REPORT_EVERY_SECONDS / 2
     observed_readings = _parse_observed(selected["observed"])

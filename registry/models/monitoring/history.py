@@ -273,7 +273,10 @@ def load(integration: Integration, environment: Environment, period: Period, all
 def _fill_gaps(
     values_by_time: dict[datetime, Values], sources_by_time: dict[datetime, str], reported: minutes.MinutesByContract
 ) -> None:
-    """After a pause of the SDKs, as between the runs of a script, there is no earlier sample to subtract."""
+    """Fill intervals without calls from the SDKs' minutes.
+
+    After a pause of the SDKs, as between the runs of a script, there is no earlier sample to subtract.
+    """
     minutes_by_start = defaultdict(list)
     for minute in chain.from_iterable(reported.values()):
         minutes_by_start[minute.starts_s].append(minute)
@@ -335,7 +338,10 @@ def _compute_values(point: HealthPoint | None, calls: Calls | None, allowed_shar
 
 
 def _subtract(points: list[HealthPoint]) -> Calls | None:
-    """The totals of SDKs and of telemetry don't continue each other, so only those of the last source count."""
+    """Return the calls between the first and the last point, or None if they aren't known.
+
+    The totals of SDKs and of telemetry don't continue each other, so only those of the last source count.
+    """
     last = points[-1]
     first, *later = [point for point in points if bool(point.source) == bool(last.source)]
     if not later or first.calls is None or last.calls is None or last.calls < first.calls:

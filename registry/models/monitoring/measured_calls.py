@@ -36,6 +36,7 @@ def _read_measurement(measurement: Measurement, integration: Integration, contra
         environment=environment.slug,
         environment_name=environment.name,
         distance=environment.distance,
+        # Calls that aren't known to be this integration's name their system, which limits who may see them.
         system="" if measurement.integration_id == integration.pk else measurement.consumer,
         is_telemetry=True,
         period_s=summary.active_seconds,

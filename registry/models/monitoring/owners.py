@@ -22,6 +22,7 @@ OWNERS = """(
             WHERE (integration_id, environment_id) = (integration.id, environment.id) AND ended_at IS NULL),
         revision.id = coalesce(in_force_id, current_id))
 ) owner"""
+"""A subquery with a row for each integration, environment and party. A party without a team gets its system's."""
 _OF_INTEGRATIONS = f"""
     SELECT owner.*, coalesce((SELECT name FROM registry_team WHERE slug = team_slug), team_slug) AS team_name
     FROM {OWNERS} WHERE integration_id = ANY(%(keys)s) ORDER BY id"""  # noqa: S608

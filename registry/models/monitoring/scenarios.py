@@ -111,6 +111,7 @@ class FailedTest(models.Model):
         return reporter.name if reporter else "Another system"
 
     def counts_for(self, revision: Revision) -> bool:
+        """Whether the failure still stands against this version."""
         if self.removed_in is not None and self.removed_in <= revision.number:
             return False
         if self.passed_in and _carries_over(self.passed_in, revision):
@@ -119,4 +120,5 @@ class FailedTest(models.Model):
 
 
 def _carries_over(tested: Revision, revision: Revision) -> bool:
+    """Whether a result for `tested` counts for `revision`: it is that version, or an earlier approved one."""
     return tested.pk == revision.pk or (tested.approved_at is not None and tested.number < revision.number)

@@ -1,4 +1,7 @@
-"""Which contracts have to work before a header says so. Each tab asks, so it is one query that reads no document."""
+"""The contracts of an environment's release whose calls have to work before a page's header says that it works.
+
+Each tab of an integration asks, so it is one query that reads no document.
+"""
 
 import json
 from typing import NamedTuple
@@ -38,7 +41,7 @@ class ServedContracts(NamedTuple):
     is_production: bool
     called_names: set[str]
     do_unknown_names_fail: bool
-    """Calls under a name that the release doesn't have are in no reading."""
+    """Whether calls fail under a contract's name that the release doesn't have. No reading includes those."""
 
 
 def load(integration: Integration, environment: Environment | None) -> ServedContracts:

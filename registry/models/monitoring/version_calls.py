@@ -46,7 +46,7 @@ class VersionMinute(CallsOfVersion):
 
 
 class CallResult(CallsOfVersion):
-    """Whether they last worked or failed. Silence changes nothing, so it is kept."""
+    """Whether the calls of one version last worked or failed. Silence changes nothing, so the row is kept."""
 
     judged_until = models.DateTimeField(null=True)
     """The last `VersionMinute` that it includes."""

@@ -59,6 +59,7 @@ class Nudge(models.Model):
     review = models.ForeignKey(Review, on_delete=models.PROTECT, related_name="nudges")
     kind = models.CharField(max_length=10, choices=Kind)
     turn = models.PositiveIntegerField()
+    """Numbers the repeats: by the period since the submission or the due date, or by a count for manual ones."""
     at = models.DateTimeField()
 
     class Meta:

@@ -1,4 +1,7 @@
-"""Temporary overrides of live settings: with a time limit and a reason, and reviewed afterwards by another user."""
+"""Temporary overrides of live settings: with a time limit and a reason, and reviewed afterwards by another user.
+
+Extending an override adds a row. The original and its extensions are a chain.
+"""
 
 from datetime import datetime, timedelta
 from typing import Any, Self

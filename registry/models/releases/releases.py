@@ -135,6 +135,7 @@ class Release(models.Model):
         return set().union(*(find_readers(record, topic) for topic in list_retried_topics(record)))
 
     def list_ignored(self, system: str, known_features: list[str]) -> list[str]:
+        """Return the settings that the system ignores if its SDK only has these features."""
         return features.list_ignored(self.settings, system, known_features, self.retrying_systems)
 
     @property

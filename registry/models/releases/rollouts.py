@@ -50,6 +50,7 @@ class Rollout(models.Model):
     started_at = models.DateTimeField()
     due_at = models.DateTimeField()
     new_calls = models.PositiveBigIntegerField(default=0)
+    """The fields `new_…` count the calls with the new version, and `old_…` those with the previous one."""
     new_errors = models.PositiveBigIntegerField(default=0)
     old_calls = models.PositiveBigIntegerField(default=0)
     old_errors = models.PositiveBigIntegerField(default=0)

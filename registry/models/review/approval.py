@@ -19,6 +19,7 @@ class ApprovalRule(models.Model):
 
     name = models.CharField(max_length=200, unique=True)
     weight = models.PositiveIntegerField()
+    """Of the rules that match, the one with the highest weight applies."""
     criticalities = ArrayField(models.CharField(max_length=20), default=list, blank=True)
     types = ArrayField(models.CharField(max_length=20), default=list, blank=True)
     touches = ArrayField(models.CharField(max_length=30), default=list, blank=True)
@@ -30,6 +31,7 @@ class ApprovalRule(models.Model):
     has_external_party = models.BooleanField(default=False, db_default=False)
     minimums = models.JSONField()
     threads_block = models.BooleanField(default=True)
+    """Whether open comment threads prevent the approval."""
     is_active = models.BooleanField(default=True)
 
     class Meta:

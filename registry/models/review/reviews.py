@@ -517,8 +517,10 @@ class SignOff(models.Model):
     role = models.CharField(max_length=20, choices=Role)
     person = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="sign_offs")
     authority = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    """The person whose right was used: the signer, or the absent person who delegated it."""
     on_behalf_of = models.CharField(max_length=400, blank=True)
     carried_from = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="carried_to")
+    """The signature of an earlier round that the signer has carried over."""
     carried_signature = models.CharField(max_length=88, blank=True)
     username = models.CharField(max_length=150)
     printed_name = models.CharField(max_length=310)
@@ -526,6 +528,7 @@ class SignOff(models.Model):
     content_hash = models.CharField(max_length=64)
     section_hashes = models.JSONField()
     saw = models.JSONField()
+    """What the page showed, such as the findings and the changes, and how the signer proved who they are."""
     signed_at = models.DateTimeField()
     key_id = models.CharField(max_length=16)
     signature = models.CharField(max_length=88)
