@@ -2,19 +2,25 @@
 
 from datetime import UTC
 
+from django.db.models import Value
+
 from registry.authoring import comparisons
 from registry.design.record import DesignRecord
+from registry.design.record.system_names import collect_spellings
+from registry.exporting.catalog_names import CatalogNames
 from registry.exporting.markdown import Cover, FullApproval, HistoryRow, Material, SignatureRow
 from registry.importers.descriptions.type_names import index_type_names
 from registry.models import (
     AttachedFile,
     Description,
+    Environment,
     Organisation,
     Review,
     Revision,
     Role,
     SignOff,
     System,
+    Team,
 )
 from registry.models.review.reviews import list_document_roles
 
@@ -60,6 +66,7 @@ def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cov
         ),
         full_approval=_load_full_approval(review) if review and sign_offs else None,
         load_material=_load_material,
+        load_names=_load_names,
         load_type_names=lambda: _load_type_names(revision),
         signatures=tuple(row for role in list_document_roles(review) for row in _build_signature_rows(role, sign_offs)),
     )
@@ -90,13 +97,25 @@ def _load_type_names(revision: Revision) -> dict[frozenset[str], str]:
     return index_type_names(contents)
 
 
+def _load_names(record: DesignRecord) -> CatalogNames:
+    """One query."""
+    systems = System.objects.with_spellings(collect_spellings(record))
+    teams = Team.objects.filter(slug__in=[party.team for party in record.parties]).order_by()
+    rows = systems.values_list(Value("systems"), "slug", "name").union(
+        teams.values_list(Value("teams"), "slug", "name"),
+        Environment.objects.order_by().values_list(Value("environments"), "slug", "name"),
+    )
+    names_by_kind: dict[str, dict[str, str]] = {}
+    for kind, slug, name in rows.order_by():
+        names_by_kind.setdefault(kind, {})[slug] = name
+    return CatalogNames(**names_by_kind)
+
+
 def _load_material(record: DesignRecord) -> Material:
     organisation = Organisation.objects.select_related("logo").first() or Organisation()
-    systems = System.objects.filter(slug__in=[party.system for party in record.parties])
     return Material(
         organisation=organisation.name,
         logo=bytes(organisation.logo.content) if organisation.logo else b"",
-        system_names=dict(systems.values_list("slug", "name")),
         files=load_attachments(record),
     )
 

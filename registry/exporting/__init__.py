@@ -36,6 +36,14 @@ def _write_word(record: DesignRecord, cover: Cover) -> bytes:
     return write_word(record, cover)
 
 
+def _write_topology(record: DesignRecord, cover: Cover) -> str:
+    return write_topology_mermaid(record, cover.load_names(record).systems)
+
+
+def _write_saga(record: DesignRecord, cover: Cover) -> str:
+    return write_saga_mermaid(cover.load_names(record).name_systems(record)) if record.saga.steps else ""
+
+
 def _write_archive(record: DesignRecord, cover: Cover) -> bytes:
     """Return all files. For one that can't be written, a text file gives the reason."""
     contents: dict[str, str | bytes] = {}
@@ -69,10 +77,9 @@ SOURCES = (
     Exporter("json", "JSON", "The record for programs. The schema is at /api/schemas/design-record.json.",
              ".json", "application/json", lambda record, cover: write_json(record)),
     Exporter("topology", "Topology as Mermaid", "The diagram as text, for pages that support Mermaid.",
-             ".topology.mmd", "text/vnd.mermaid",
-             _reveal_hidden_in(lambda record, cover: write_topology_mermaid(record))),
+             ".topology.mmd", "text/vnd.mermaid", _reveal_hidden_in(_write_topology)),
     Exporter("saga", "Saga as Mermaid", "The saga's steps and their compensation, as a sequence diagram.",
-             ".saga.mmd", "text/vnd.mermaid", _reveal_hidden_in(lambda record, cover: write_saga_mermaid(record))),
+             ".saga.mmd", "text/vnd.mermaid", _reveal_hidden_in(_write_saga)),
 )  # fmt: skip
 FOR_TOOLS = (
     Exporter("openapi", "OpenAPI 3.1", "Operations, schemas, errors and authentication of a REST contract.",

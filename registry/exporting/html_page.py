@@ -19,6 +19,8 @@ from .saga import render_saga_svg
 from .svg_text import escape_xml
 from .topology import render_topology_svg
 
+SEAL = "Content hash of this version: "
+"""By this line, an import recognizes the page."""
 _END_OF_NOTE = re.compile(r"<!-- end of note (\d+)-\w+ -->")
 CSS = Path(__file__).parent / "css"
 POLICY = "default-src 'none'; img-src data:; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
@@ -34,7 +36,9 @@ def write_html(record: DesignRecord, cover: Cover) -> str:
     markdown = write_markdown(record.model_copy(update={"notes": without_texts}), cover)
     tokens = get_parser(keeps_paths=False).parse(markdown)
     outline = _build_outline(tokens)
-    _insert_diagrams(tokens, {"2": render_topology_svg(record), "5.2": render_saga_svg(record)})
+    names = cover.load_names(record)
+    topology = render_topology_svg(record, system_names=names.systems, team_names=names.teams)
+    _insert_diagrams(tokens, {"2": topology, "5.2": render_saga_svg(names.name_systems(record))})
     body = str(get_parser().renderer.render(tokens, get_parser().options, {}))
     body = body.replace("<table>", '<div class="table" tabindex="0"><table>').replace("</table>", "</table></div>")
     body = _insert_notes(body, record, cover.load_material(record).files) if record.notes else body
@@ -45,7 +49,7 @@ def write_html(record: DesignRecord, cover: Cover) -> str:
         f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">\n'
         f'<meta name="viewport" content="width=device-width, initial-scale=1">\n'
         f"<title>{escape_xml(title)}</title>\n<style>\n{style}</style>\n</head>\n<body>\n<main>\n"
-        f'{body[:first]}<p class="seal">Content hash of this version: {record_hash}</p>\n{outline}{body[first:]}'
+        f'{body[:first]}<p class="seal">{SEAL}{record_hash}</p>\n{outline}{body[first:]}'
         f"</main>\n</body>\n</html>\n"
     )
 

@@ -44,7 +44,8 @@ def write_flowchart(flow: Flow) -> Iterator[str]:
     chart = Mermaid()
     yield "flowchart LR"
     for side in SIDES:
-        names = ", ".join(service.key for service in flow.list_services(side) if service.kind == "service")
+        slugs = [service.key for service in flow.list_services(side) if service.kind == "service"]
+        names = ", ".join(flow.system_names.get(slug, slug) for slug in slugs)
         nodes = list(_write_side(flow, side, chart))
         if nodes:
             yield f'    subgraph {side.capitalize()}Side["{chart.escape_text(side.capitalize() + " — " + names)}"]'

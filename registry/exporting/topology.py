@@ -75,9 +75,9 @@ def render_topology_svg(
     return _Drawing(flow, live_state).svg()
 
 
-def write_topology_mermaid(record: DesignRecord) -> str:
+def write_topology_mermaid(record: DesignRecord, system_names: Mapping[str, str] | None = None) -> str:
     """Return the diagram as a Mermaid flowchart in the template's format."""
-    return "\n".join(write_flowchart(build_flow(record))) + "\n"
+    return "\n".join(write_flowchart(build_flow(record, system_names))) + "\n"
 
 
 @dataclass(frozen=True, slots=True)

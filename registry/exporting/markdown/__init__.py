@@ -10,10 +10,12 @@ from itertools import chain
 
 from registry.design.record import DesignRecord
 
+from ..catalog_names import CatalogNames
 from ..printing.blocks import Block
+from .answers import AnswerWriter
 from .cells import RawMarkdown, join_list, write_heading, write_lines, write_table
 from .contracts import write_contracts
-from .notes import ChapterEnd, Piece, insert_notes, write_answers, write_attachments
+from .notes import ChapterEnd, Piece, insert_notes, write_attachments
 from .sections import write_consistency, write_events, write_monitoring, write_overview, write_testing, write_topology
 
 FULL_APPROVAL_ENDING = ", which had the last full approval:"
@@ -61,11 +63,10 @@ class FullApproval:
 
 @dataclass(frozen=True, slots=True)
 class Material:
-    """What documents for readers show besides the record. Names are by slug, and files by the attachment's name."""
+    """What documents for readers show besides the record. Files are by the attachment's name."""
 
     organisation: str = ""
     logo: bytes = b""
-    system_names: Mapping[str, str] = field(default_factory=dict)
     files: Mapping[str, bytes] = field(default_factory=dict)
 
 
@@ -84,6 +85,7 @@ class Cover:
     slug: str = "integration"
     full_approval: FullApproval | None = None
     load_material: Callable[[DesignRecord], Material] = field(default=lambda record: Material(), compare=False)
+    load_names: Callable[[DesignRecord], CatalogNames] = field(default=lambda record: CatalogNames(), compare=False)
     load_type_names: Callable[[], Mapping[frozenset[str], str]] = field(default=dict, compare=False)
     """Returns the names of the schemas in the API descriptions, by the names of their fields."""
     write_chapters: ChapterWriter | None = field(default=None, compare=False)
@@ -92,35 +94,38 @@ class Cover:
 
 def write_markdown(record: DesignRecord, cover: Cover) -> str:
     """Return the whole document, ending with a newline."""
+    names = cover.load_names(record)
+    answers = AnswerWriter(record)
     pieces = chain[Piece](
-        _write_cover(record, cover),
-        write_overview(record, cover.name),
+        _write_cover(record, cover, answers),
+        write_overview(record, cover.name, names, answers),
         [ChapterEnd("overview")],
-        write_topology(record),
+        write_topology(record, names),
         [ChapterEnd("topology")],
-        write_contracts(record),
+        write_contracts(record, names, answers),
         [ChapterEnd("contracts")],
-        write_events(record),
+        write_events(record, names, answers),
         [ChapterEnd("events")],
-        write_consistency(record),
+        write_consistency(record, names, answers),
         [ChapterEnd("consistency")],
-        write_testing(record),
+        write_testing(record, names, answers),
         [ChapterEnd("testing")],
-        write_monitoring(record),
+        write_monitoring(record, names, answers),
         [ChapterEnd("monitoring")],
         [ChapterEnd(None)],
-        write_answers(record),
+        answers.write_table(),
         write_attachments(record),
         _write_approval(cover),
         [EXPORT_MARK],
     )
-    return "\n\n".join(filter(None, insert_notes(record, list(pieces)))) + "\n"
+    answered_pieces = list(answers.insert_remaining(list(pieces)))
+    return "\n\n".join(filter(None, insert_notes(record, answered_pieces))) + "\n"
 
 
-def _write_cover(record: DesignRecord, cover: Cover) -> Iterator[str]:
+def _write_cover(record: DesignRecord, cover: Cover, answers: AnswerWriter) -> Iterator[str]:
     yield write_heading(1, "Integration Design Document")
     yield write_lines(
-        ("Project", record.overview.project),
+        ("Project", answers.fill("overview.project", record.overview.project)),
         ("Integration", cover.name),
         ("Version", cover.version),
         ("Date", cover.date),

@@ -4,7 +4,7 @@ The importers read this text back without loss. Other Markdown readers show the 
 """
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from registry.design.record import labels
@@ -58,6 +58,18 @@ def escape_words(value: Any, pattern: str) -> RawMarkdown:
 
 def escape_name(name: str | None) -> str | None:
     return name and escape_words(name, QUALIFIER)
+
+
+def emphasize(text: str) -> RawMarkdown:
+    return RawMarkdown(f"*{escape(text.strip())}*")
+
+
+def format_named(slug: str | None, names: Mapping[str, str]) -> str | None:
+    """Write a name with the slug that is signed and imported: *Web Shop* (`web-shop`). Other text stays as it is."""
+    name = names.get(slug or "", "").strip()
+    if name in ("", slug):
+        return slug
+    return RawMarkdown(f"{emphasize(name)} (`{slug}`)")
 
 
 def join_list(values: Iterable[Any]) -> RawMarkdown:

@@ -24,6 +24,8 @@ from registry.design.record.policy import (
 from registry.design.record.topics import MessageRetry
 from registry.design.record.websockets import CONNECTION_FIELDS
 
+from ..catalog_names import CatalogNames
+from .answers import AnswerWriter
 from .cells import (
     PLACEHOLDER,
     UNSTATED,
@@ -33,6 +35,7 @@ from .cells import (
     escape_words,
     format_choice,
     format_iso_duration,
+    format_named,
     format_quantity,
     join_list,
     list_plain_values,
@@ -45,28 +48,43 @@ from .cells import (
 from .notes import BlockEnd, Piece, locate_items
 
 STRATEGIES = {"exponential": "Exponential backoff", "fixed": "Fixed delay", "explicit": "Explicit delays"}
+LIMITS = (
+    ("Requests per minute", "requests_per_minute", "60s", "requests_per_minute_action"),
+    ("Burst limit", "burst_per_second", "1s", "burst_action"),
+    ("Daily quota", "daily_quota", "24h", "daily_action"),
+)
+TIMEOUTS = (
+    ("Connection timeout", "connect_ms", "Time to establish connection"),
+    ("Read timeout", "read_ms", "Time to receive first byte"),
+    ("Total request timeout", "total_ms", "End-to-end budget"),
+)
 _HEADER_NAME = re.compile(r"[A-Za-z0-9!#$%&'+.^_~-]+")
 
 
-def write_contracts(record: DesignRecord) -> Iterator[Piece]:
+def write_contracts(record: DesignRecord, names: CatalogNames, answers: AnswerWriter) -> Iterator[Piece]:
     """Write the section, with a dash if there are no contracts."""
     yield write_heading(2, "3. Service Contracts")
     for number, (contract, pointer) in enumerate(locate_items(record.contracts, "contracts"), 1):
         yield write_heading(3, f"3.{number} Integration: ", contract.name, with_name=True)
-        yield from _write_contract(contract, pointer)
-    yield "" if record.contracts else UNSTATED
+        yield from _write_contract(contract, pointer, names, answers)
+    yield "" if record.contracts else escape(answers.fill("contracts"))
 
 
-def _write_contract(contract: Contract, pointer: str) -> Iterator[Piece]:
+def _write_contract(contract: Contract, pointer: str, names: CatalogNames, answers: AnswerWriter) -> Iterator[Piece]:
+    consumer, provider = answers.fill_row(
+        pointer,
+        consumer=format_named(contract.consumer, names.systems),
+        provider=format_named(contract.provider, names.systems),
+    )
     yield write_lines(
-        ("Protocol", labels.format_protocol(contract)),
-        ("Direction", RawMarkdown(f"{escape(contract.consumer)} → {escape(contract.provider)}")),
-        ("Idempotency", _format_idempotency(contract)),
+        ("Protocol", answers.fill(f"{pointer}.protocol", labels.format_protocol(contract))),
+        ("Direction", RawMarkdown(f"{escape(consumer)} → {escape(provider)}")),
+        ("Idempotency", _format_idempotency(contract, pointer, answers)),
     )
     by_nature, only_queries = contract.idempotent_by_nature, contract.retries_only_queries
     yield write_bullets(
         ("Protocol name", contract.protocol_name),
-        ("Gateway or middleware", contract.through),
+        ("Gateway or middleware", format_named(contract.through, names.systems)),
         ("Provider's address", escape_words(contract.address, "://|www") if contract.address else None),
         ("Idempotent by its nature", None if by_nature is None else _format_scalar(by_nature)),
         ("Retry only queries", None if only_queries is None else _format_scalar(only_queries)),
@@ -79,51 +97,56 @@ def _write_contract(contract: Contract, pointer: str) -> Iterator[Piece]:
         *list_plain_values(contract),
     )
     yield BlockEnd(pointer)
-    yield from _write_definition(contract.definition, f"{pointer}.definition")
-    yield from _write_authentication(contract.authentication)
+    yield from _write_definition(contract.definition, f"{pointer}.definition", answers)
+    yield from _write_authentication(contract.authentication, f"{pointer}.authentication", answers)
     yield BlockEnd(f"{pointer}.authentication")
     if contract.base_urls:
         yield write_heading(4, "Base URLs")
-        yield write_table(
-            ("Environment", "URL"), [(base_url.environment, base_url.url) for base_url in contract.base_urls]
-        )
+        rows = [
+            answers.fill_row(row_pointer, environment=format_named(row.environment, names.environments), url=row.url)
+            for row, row_pointer in locate_items(contract.base_urls, f"{pointer}.base_urls")
+        ]
+        yield write_table(("Environment", "URL"), rows)
     for operation, operation_pointer in locate_items(contract.operations, f"{pointer}.operations"):
-        yield from _write_operation(operation)
+        yield from _write_operation(operation, operation_pointer, answers)
         yield BlockEnd(operation_pointer)
     yield write_heading(4, "Error Handling")
-    yield _write_errors(contract)
+    yield _write_errors(contract, f"{pointer}.errors", answers)
     yield BlockEnd(f"{pointer}.errors")
-    yield from _write_policy(contract.policy, f"{pointer}.policy")
+    yield from _write_policy(contract.policy, f"{pointer}.policy", names, answers)
 
 
-def _write_errors(contract: Contract) -> str:
+def _write_errors(contract: Contract, pointer: str, answers: AnswerWriter) -> str:
     rows = []
-    for row in contract.errors:
+    for row, row_pointer in locate_items(contract.errors, pointer):
         failed = "yes" if contract.is_graphql and counts_as_failed(contract, row) else None
-        rows.append((row.status, row.code, format_choice(row.action), row.notes, failed))
+        cells = answers.fill_row(
+            row_pointer, status=row.status, code=row.code, action=format_choice(row.action), notes=row.notes
+        )
+        rows.append((*cells, failed))
     return write_table(("HTTP Status", "Error Code", "Consumer Action"), rows, optional=("Notes", FAILED_MARK))
 
 
-def _format_idempotency(contract: Contract) -> RawMarkdown:
-    answer = {True: "YES", False: "NO", None: UNSTATED}[contract.idempotent]
+def _format_idempotency(contract: Contract, pointer: str, answers: AnswerWriter) -> RawMarkdown:
+    answer = escape(answers.fill(f"{pointer}.idempotent", {True: "YES", False: "NO", None: None}[contract.idempotent]))
     if not contract.idempotency_header:
-        return RawMarkdown(answer)
+        return answer
     # The template's sentence may have an article before the header's name.
     header = escape_words(escape_name(contract.idempotency_header), "(?i)^(an?|the)( |$)")
     return RawMarkdown(f"{answer} — use {header} header")
 
 
-def _write_authentication(authentication: Authentication) -> Iterator[str]:
+def _write_authentication(authentication: Authentication, pointer: str, answers: AnswerWriter) -> Iterator[str]:
     period = authentication.rotation_period
     process = authentication.rotation_process
     every = f"Every {format_iso_duration(period)}" if period else ""
     rotation = " — ".join(filter(None, (every, escape_words(process, "(?i)^every") if process else "")))
     yield write_heading(4, "Authentication")
     rows: list[tuple[str, Any]] = [
-        ("Type", format_choice(authentication.type)),
-        ("Header", authentication.header),
-        ("Key rotation", RawMarkdown(rotation)),
-        ("Token endpoint", authentication.token_endpoint),
+        ("Type", answers.fill(f"{pointer}.type", format_choice(authentication.type))),
+        ("Header", answers.fill(f"{pointer}.header", authentication.header)),
+        ("Key rotation", answers.fill(f"{pointer}.rotation_period", RawMarkdown(rotation))),
+        ("Token endpoint", answers.fill(f"{pointer}.token_endpoint", authentication.token_endpoint)),
     ]
     optional_rows = (
         ("Second method", format_choice(authentication.second_type)),
@@ -134,7 +157,7 @@ def _write_authentication(authentication: Authentication) -> Iterator[str]:
     yield write_table(("Method", "Details"), [*rows, *(row for row in optional_rows if row[1])])
 
 
-def _write_definition(definition: Definition, pointer: str) -> Iterator[Piece]:
+def _write_definition(definition: Definition, pointer: str, answers: AnswerWriter) -> Iterator[Piece]:
     yield from write_fence("proto", definition.proto, "Service definition")
     yield from write_fence("graphql", definition.graphql, "GraphQL schema")
     for frame, frame_pointer in locate_items(definition.frames, f"{pointer}.frames"):
@@ -157,29 +180,53 @@ def _write_definition(definition: Definition, pointer: str) -> Iterator[Piece]:
         ("Resume from", definition.resume_from),
     )
     if definition.close_codes:
-        close_rows = [(row.code, row.meaning, format_choice(row.action)) for row in definition.close_codes]
+        close_rows = [
+            answers.fill_row(row_pointer, code=row.code, meaning=row.meaning, action=format_choice(row.action))
+            for row, row_pointer in locate_items(definition.close_codes, f"{pointer}.close_codes")
+        ]
         yield write_table(("Close code", "Meaning", "Consumer Action"), close_rows)
     if definition.message_headers:
-        rows = [(header.name, header.value, _format_required(header)) for header in definition.message_headers]
+        rows = _list_header_rows(definition.message_headers, f"{pointer}.message_headers", answers)
         yield write_table(("Message header", "Value", "Required"), rows)
     if definition.columns:
         headings, layout_headings = (
             ("Column", "Type", "Required", "Description"),
             ("Record type", "Start", "Length", "Filler"),
         )
-        yield write_table(headings, map(_list_cells, definition.columns), optional=layout_headings)
+        rows = [
+            _list_cells(column, column_pointer, answers)
+            for column, column_pointer in locate_items(definition.columns, f"{pointer}.columns")
+        ]
+        yield write_table(headings, rows, optional=layout_headings)
     yield BlockEnd(pointer)
 
 
-def _list_cells(column: Column) -> tuple[Any, ...]:
+def _list_cells(column: Column, pointer: str, answers: AnswerWriter) -> list[Any]:
     filler = None if column.filler is None else _format_scalar(column.filler)
-    layout = column.record_type, column.start, column.length, filler
-    return column.name, column.type, _format_required(column), column.description, *layout
+    return answers.fill_row(
+        pointer,
+        name=column.name,
+        type=column.type,
+        required=_format_required(column),
+        description=column.description,
+        record_type=column.record_type,
+        start=column.start,
+        length=column.length,
+        filler=filler,
+    )
 
 
-def _write_operation(operation: Operation) -> Iterator[str]:
+def _list_header_rows(headers: Sequence[Header], pointer: str, answers: AnswerWriter) -> list[list[Any]]:
+    return [
+        answers.fill_row(header_pointer, name=header.name, value=header.value, required=_format_required(header))
+        for header, header_pointer in locate_items(headers, pointer)
+    ]
+
+
+def _write_operation(operation: Operation, pointer: str, answers: AnswerWriter) -> Iterator[str]:
     yield write_heading(4, "Request Contract: ", operation.name, with_name=True)
-    endpoint = RawMarkdown(f"{operation.method or UNSTATED} {escape_words(escape_name(operation.path), '^https?:')}")
+    method, path = answers.fill_row(pointer, method=operation.method, path=escape_name(operation.path))
+    endpoint = RawMarkdown(f"{escape(method)} {escape_words(path, '^https?:')}")
     yield write_lines(("Endpoint", endpoint), *([("Summary", operation.summary)] if operation.summary else []))
     yield write_bullets(
         ("Webhook", operation.webhook),
@@ -191,11 +238,18 @@ def _write_operation(operation: Operation) -> Iterator[str]:
     )
     if operation.parameters:
         rows = [
-            (parameter.name, parameter.location, parameter.type, _format_required(parameter), parameter.description)
-            for parameter in operation.parameters
+            answers.fill_row(
+                parameter_pointer,
+                name=parameter.name,
+                location=parameter.location,
+                type=parameter.type,
+                required=_format_required(parameter),
+                description=parameter.description,
+            )
+            for parameter, parameter_pointer in locate_items(operation.parameters, f"{pointer}.parameters")
         ]
         yield write_table(("Parameter", "In", "Type", "Required", "Description"), rows)
-    yield from _write_headers(operation.headers)
+    yield from _write_headers(operation.headers, f"{pointer}.headers", answers)
     yield from write_fence("json", operation.request_example, "Request Body")
     yield from write_fence("json", operation.request_schema, "Request Body Schema")
     for kind, responses in (("Successful", operation.responses), ("Error", operation.error_responses)):
@@ -206,12 +260,11 @@ def _write_operation(operation: Operation) -> Iterator[str]:
             yield from write_fence("json", response.body_schema, "Response Body Schema")
 
 
-def _write_headers(headers: Sequence[Header]) -> Iterator[str]:
+def _write_headers(headers: Sequence[Header], pointer: str, answers: AnswerWriter) -> Iterator[str]:
     """Write headers as the lines of a request if possible, or else as a table."""
     names = [header.name or "" for header in headers]
     if len(set(names)) < len(names) or not all(_is_plain(header) for header in headers):
-        rows = [(header.name, header.value, _format_required(header)) for header in headers]
-        yield write_table(("Header", "Value", "Required"), rows)
+        yield write_table(("Header", "Value", "Required"), _list_header_rows(headers, pointer, answers))
         return
     yield from write_fence(
         "http", "\n".join(f"{header.name}: {header.value or ''}".strip() for header in headers), "Headers"
@@ -230,21 +283,21 @@ def _is_plain(header: Header) -> bool:
     return bool(_HEADER_NAME.fullmatch(header.name or "")) and not PLACEHOLDER.search(value) and "\r" not in value
 
 
-def _write_policy(policy: Policy, pointer: str) -> Iterator[Piece]:
-    yield from _write_retry(policy.retry, policy.retry_budget)
+def _write_policy(policy: Policy, pointer: str, names: CatalogNames, answers: AnswerWriter) -> Iterator[Piece]:
+    yield from _write_retry(policy.retry, policy.retry_budget, f"{pointer}.retry", answers)
     yield BlockEnd(f"{pointer}.retry")
     yield BlockEnd(f"{pointer}.retry_budget")
-    yield from _write_breaker(policy.circuit_breaker)
+    yield from _write_breaker(policy.circuit_breaker, f"{pointer}.circuit_breaker", answers)
     yield BlockEnd(f"{pointer}.circuit_breaker")
-    yield from _write_limits(policy.rate_limit)
+    yield from _write_limits(policy.rate_limit, f"{pointer}.rate_limit", answers)
     yield BlockEnd(f"{pointer}.rate_limit")
-    yield from _write_timeouts(policy.timeouts)
+    yield from _write_timeouts(policy.timeouts, f"{pointer}.timeouts", answers)
     yield BlockEnd(f"{pointer}.timeouts")
     for operation_policy, own_pointer in locate_items(policy.operations, f"{pointer}.operations"):
         yield from _write_operation_policy(operation_policy)
         yield BlockEnd(own_pointer)
     for overrides, own_pointer in locate_items(policy.environments, f"{pointer}.environments"):
-        yield write_heading(4, "Different in ", overrides.environment, with_name=True)
+        yield write_heading(4, "Different in ", format_named(overrides.environment, names.environments), with_name=True)
         parts = ((name, getattr(overrides, name)) for name in LIVE_PARTS)
         yield write_table(("Setting", "Value"), [row for name, part in parts for row in _list_overrides(name, part)])
         yield BlockEnd(own_pointer)
@@ -259,12 +312,15 @@ def _write_operation_policy(overrides: OperationPolicy) -> Iterator[str]:
     yield write_table(("Setting", "Value"), rows)
 
 
-def _write_retry(retry: Retry, budget: RetryBudget) -> Iterator[str]:
+def _write_retry(retry: Retry, budget: RetryBudget, pointer: str, answers: AnswerWriter) -> Iterator[str]:
     network = {True: "network errors", False: "not network errors", None: ""}[retry.retry_on_network_errors]
     triggers = ", ".join(filter(None, (*map(str, retry.retry_on_statuses), network)))
-    count = escape(retry.max_retries) + (f" (retry only on {triggers})" if triggers else "")
+    max_retries, kind = answers.fill_row(
+        pointer, max_retries=retry.max_retries, strategy=STRATEGIES.get(retry.strategy or "")
+    )
+    count = escape(max_retries) + (f" (retry only on {triggers})" if triggers else "")
     jitter = {"none": " without jitter", None: ""}.get(retry.jitter, f" with {retry.jitter} jitter")
-    strategy = STRATEGIES.get(retry.strategy or "", UNSTATED) + jitter
+    strategy = escape(kind) + jitter
     explicit = retry.strategy == "explicit"
     delays_ms = retry.delays_ms if explicit else retry.waits_ms()
     yield write_heading(4, "Retry Policy")
@@ -286,15 +342,12 @@ def _format_waits(values: Sequence[int]) -> RawMarkdown | None:
     return RawMarkdown(f"[{', '.join(f'{wait}ms' for wait in values)}]") if values else None
 
 
-def _write_breaker(breaker: CircuitBreaker) -> Iterator[str]:
+def _write_breaker(breaker: CircuitBreaker, pointer: str, answers: AnswerWriter) -> Iterator[str]:
     yield write_heading(4, "Circuit Breaker Configuration")
-    percent = breaker.failure_percent
-    window = breaker.window_seconds
     alert = breaker.alert_after_seconds
-    threshold = f"{escape(percent)}% failures in {escape(window)}s window" if percent or window else None
     trials = "request" if breaker.half_open_calls == 1 else "requests"
     yield write_bullets(
-        ("Failure threshold", threshold),
+        ("Failure threshold", _format_threshold(breaker, pointer, answers)),
         ("Minimum calls", breaker.minimum_calls),
         ("Consecutive failures", breaker.consecutive_failures),
         ("Slow call threshold", format_quantity(breaker.slow_call_threshold_ms, "ms")),
@@ -305,13 +358,24 @@ def _write_breaker(breaker: CircuitBreaker) -> Iterator[str]:
     )
 
 
-def _write_limits(limits: RateLimit) -> Iterator[str]:
+def _format_threshold(breaker: CircuitBreaker, pointer: str, answers: AnswerWriter) -> RawMarkdown | None:
+    if not (breaker.failure_percent or breaker.window_seconds):
+        return None
+    percent, window = answers.fill_row(
+        pointer,
+        failure_percent=format_quantity(breaker.failure_percent, "%"),
+        window_seconds=format_quantity(breaker.window_seconds, "s"),
+    )
+    return RawMarkdown(f"{percent or f'{UNSTATED}%'} failures in {window or f'{UNSTATED}s'} window")
+
+
+def _write_limits(limits: RateLimit, pointer: str, answers: AnswerWriter) -> Iterator[str]:
     yield write_heading(4, "Rate Limiting")
-    rows: list[tuple[str, int | str | None, str, str | None]] = [
-        ("Requests per minute", limits.requests_per_minute, "60s", limits.requests_per_minute_action),
-        ("Burst limit", limits.burst_per_second, "1s", limits.burst_action),
-        ("Daily quota", limits.daily_quota, "24h", limits.daily_action),
-    ]
+    rows: list[tuple[str, int | str | None, str, str | None]] = []
+    for label, field, window, action_field in LIMITS:
+        limit = answers.fill(f"{pointer}.{field}", getattr(limits, field))
+        action = answers.fill(f"{pointer}.{action_field}", format_choice(getattr(limits, action_field)))
+        rows.append((label, limit, window, action))
     if limits.quota_time_zone:
         rows.append(("Quota time zone", limits.quota_time_zone, UNSTATED, None))
     if limits.shared_by_instances is not None:
@@ -323,19 +387,16 @@ def _write_limits(limits: RateLimit) -> Iterator[str]:
     shared = {True: "yes", False: "no", None: None}[limits.provider_limit_is_shared]
     rows += [("Provider's limit is shared", shared, UNSTATED, None)] if shared else []
     columns = ("Limit", "Value", "Window", "Action when exceeded")
-    yield write_table(columns, [(*row, format_choice(action)) for *row, action in rows])
+    yield write_table(columns, rows)
 
 
-def _write_timeouts(timeouts: Timeouts) -> Iterator[str]:
+def _write_timeouts(timeouts: Timeouts, pointer: str, answers: AnswerWriter) -> Iterator[str]:
     yield write_heading(4, "Timeout Configuration")
-    yield write_table(
-        ("Timeout Type", "Value", "Notes"),
-        [
-            ("Connection timeout", format_quantity(timeouts.connect_ms, "ms"), "Time to establish connection"),
-            ("Read timeout", format_quantity(timeouts.read_ms, "ms"), "Time to receive first byte"),
-            ("Total request timeout", format_quantity(timeouts.total_ms, "ms"), "End-to-end budget"),
-        ],
-    )
+    rows = [
+        (label, answers.fill(f"{pointer}.{field}", format_quantity(getattr(timeouts, field), "ms")), notes)
+        for label, field, notes in TIMEOUTS
+    ]
+    yield write_table(("Timeout Type", "Value", "Notes"), rows)
 
 
 def _list_overrides(part: str, overrides: Part) -> Iterator[tuple[str, str]]:

@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from urllib.parse import quote
 
-from registry.design.record import DesignRecord, documents, labels, pointers
+from registry.design.record import DesignRecord, labels, pointers
 from registry.design.record.base import Part
 from registry.design.record.notes import Note, NoteSection
 
-from .cells import format_choice, write_heading, write_lines, write_table
+from .cells import write_heading, write_lines, write_table
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,10 +70,3 @@ def write_attachments(record: DesignRecord) -> Iterator[Piece]:
         rows = [(attachment.name, attachment.description, attachment.sha256) for attachment in record.attachments]
         yield write_table(("Attachment", "Description", "SHA-256"), rows)
         yield BlockEnd("attachments")
-
-
-def write_answers(record: DesignRecord) -> Iterator[str]:
-    if answers := documents.end_answers(record).answers:
-        yield write_heading(2, "Answers in place of values")
-        rows = [(answer.about, format_choice(answer.kind), answer.words) for answer in answers]
-        yield write_table(("About", "Answer"), rows, optional=("In words",))

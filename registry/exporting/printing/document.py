@@ -1,6 +1,6 @@
 """The content of the document: a cover, the page's chapters, and the signatures."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import date
 
@@ -9,7 +9,7 @@ from registry.design.record.characters import reveal_hidden
 from registry.design.record.documents import hash_content
 
 from ..base import CannotExport
-from ..markdown import Cover, Material, SignatureRow
+from ..markdown import Cover, SignatureRow
 from . import pictures
 from .blocks import Block, build_heading, build_pairs, build_paragraph, build_table, to_cell
 from .layout import lay_out
@@ -34,6 +34,7 @@ def build_document(record: DesignRecord, cover: Cover) -> Document:
     """Raises CannotExport if the document is too long."""
     assert cover.write_chapters is not None
     material = cover.load_material(record)
+    systems = cover.load_names(record).systems
     blocks = [
         *cover.write_chapters(record, material.files, cover.load_type_names(), cover.slug),
         *_write_approval(cover),
@@ -42,7 +43,7 @@ def build_document(record: DesignRecord, cover: Cover) -> Document:
         raise CannotExport(f"The document has more than {MAX_LINES:,} lines.", "Export it as a web page.")
     [facts] = build_pairs(
         [
-            *((labels.format_choice(role), _name_parties(record, role, material)) for role in ("consumer", "provider")),
+            *((labels.format_choice(role), _name_parties(record, role, systems)) for role in ("consumer", "provider")),
             ("Project", record.overview.project or ""),
             ("Version", f"{cover.version}, {cover.status.lower()}"),
             ("Date", _format_date(cover.date)),
@@ -60,9 +61,9 @@ def build_document(record: DesignRecord, cover: Cover) -> Document:
     )
 
 
-def _name_parties(record: DesignRecord, role: str, material: Material) -> str:
+def _name_parties(record: DesignRecord, role: str, system_names: Mapping[str, str]) -> str:
     slugs = [party.system for party in record.parties if party.role == role and party.system]
-    return ", ".join(material.system_names.get(slug, slug) for slug in slugs)
+    return ", ".join(system_names.get(slug, slug) for slug in slugs)
 
 
 def _write_approval(cover: Cover) -> Iterator[Block]:

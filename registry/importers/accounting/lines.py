@@ -72,7 +72,11 @@ class Ledger:
     @functools.cached_property
     def exported_lines(self) -> set[str]:
         """The lines of the record's own export. An equal line in the document says nothing that the record lacks."""
-        text = write_markdown(documents.parse(self.document), Cover("", "", "", "", ""))
+        record, cover = documents.parse(self.document), Cover("", "", "", "", "")
+        text = write_markdown(record, cover)
+        if record.answers:
+            # The reader sees a dash in place of each answer.
+            text += write_markdown(record.model_copy(update={"answers": ()}), cover)
         return set(map(_to_key, text.split("\n")))
 
     def _has_all_cells(self, number: int, line: str, phrases: set[str]) -> bool:

@@ -8,12 +8,13 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from registry.design.record.base import is_slug
+from registry.exporting.html_page import SEAL
 from registry.exporting.markdown import EXPORT_MARK
 
 from ..base import Importer, ImportOptions, ImportResult
 from ..coercion import to_slug
 from ..reading.files import MAX_FILE_SIZE, refuse
-from . import blanks, chapters, leftovers, pictures, remaining_text
+from . import blanks, chapters, exported_words, leftovers, pictures, remaining_text
 from .blocks import Block, Heading, Pair, Text, split_blocks, strip_markdown, to_plain_text
 from .comments import mask_comments
 from .continued_values import join_continued_values
@@ -57,6 +58,12 @@ def read(source: str, options: ImportOptions) -> ImportResult:
         lines[lines.index(EXPORT_MARK)] = ""
     is_export = is_marked or _is_earlier_export(text)
     blocks = _split(lines)
+    written_lines = list(lines)
+    is_own = is_export or f"\n{SEAL}" in text
+    plain_lines = exported_words.find_plain_lines(lines, blocks) if is_own else {}
+    if plain_lines:
+        lines = [plain_lines.get(number, line) for number, line in enumerate(lines, 1)]
+        blocks = _split(lines)
     is_template = chapters.follows_template(_list_headings(blocks, with_bare=True), _list_headings(blocks))
     is_template = is_template or is_printed(lines)
     name = chapters.find_name(mask_comments(text[:10_000]).split("\n"), _list_headings(blocks, with_bare=is_template))
@@ -72,6 +79,10 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     excluded.update(*blank_sections)
     selected = [block for block in blocks if block.line not in excluded]
     reader = _read_fields(lines, selected, options, is_template=is_template, is_export=is_export)
+    for number in plain_lines.keys() - (reader.taken_lines - reader.left_lines):
+        # What fills no field becomes a note as it was written.
+        if plain_lines[number]:
+            lines[number - 1] = written_lines[number - 1]
     for blank in blank_sections:
         title = to_plain_text(lines[blank.start - 1].lstrip("# "))
         reader.report.note_left_out((blank.start, ""), f"This section is not filled in: {title[:200]}")

@@ -80,7 +80,7 @@ def parse_open_duration(raw: str) -> dict[str, Any] | None:
 
 
 _THRESHOLD = re.compile(
-    r"(?P<percent>[^%]*?%|—%)(?:\s*(?:of\s+)?(?:all\s+)?(?:the\s+)?(?:calls?|requests?)?\s*(?:failures?|errors?|fail(?:ed|ing)?)?"
+    r"(?P<percent>[^%]*?%|—%?)(?:\s*(?:of\s+)?(?:all\s+)?(?:the\s+)?(?:calls?|requests?)?\s*(?:failures?|errors?|fail(?:ed|ing)?)?"
     r"(?:\s+(?:in|within|over|during|per)\s+(?:an?\s+(?=—|[0-9])|the\s+last\s+|any\s+)?(?P<window>.+?)(?:\s+(?:sliding\s+|rolling\s+)?window)?)?)?",
     re.IGNORECASE,
 )
@@ -172,7 +172,7 @@ def parse_sampling(raw: str) -> dict[str, Any] | None:
     """Read `10% in production, 100% in staging`."""
     rows = []
     for entry in re.split(r",(?![0-9])|;", raw):
-        share, _, rest = entry.strip().partition("%")
+        share, _, rest = entry.strip().replace("— in ", "—% in ", 1).partition("%")
         match = re.fullmatch(r"\s+in\s+(\S.*)", rest)
         percent = None if share.strip() == "—" else require_quantity(Sampling, "percent").read(share)
         if not match or parse_identifier(rest) is None or (percent is None and share.strip() != "—"):
