@@ -79,7 +79,9 @@ def _iter_described(agreement: Agreement) -> Iterator[Dependency]:
             )
     for need in agreement.list_saga_needs():
         flow = trace_flow("", need.system, need.needed)
-        yield Dependency(agreement, flow, need.system, need.needed, "saga", need.subject, SAGA)
+        yield Dependency(
+            agreement, flow, need.system, need.needed, "saga", need.subject, SAGA, is_stated=need.is_saga_call
+        )
     for event in agreement.events:
         name = event.name or event.type
         for reader in event.consumers or [""]:

@@ -139,7 +139,7 @@ class Neighborhood:
                 self.systems[slug],
                 self.states.decide(own),
                 self.states.sum_expected_load(own),
-                any(use.is_stated or use.consumer != slug for use in own),
+                any(use.is_stated or use.kind != "topic" or use.consumer != slug for use in own),
             )
             for slug, own in by_system.items()
         ]

@@ -41,4 +41,6 @@ def _build_route(link: Link) -> Route:
     if link.section in ("events", "topics", POSSIBLE_READER):
         return Route(trace_message(link.provider, link.consumer), EVENTS, link.section != POSSIBLE_READER)
     flow = trace_flow(link.protocol, link.consumer, link.provider, link.written_by, link.through)
-    return Route(flow, SAGA if link.section == "saga" else labels.name_protocol(link.protocol, link.protocol_name))
+    if link.section in ("saga", "orchestrator"):
+        return Route(flow, SAGA, is_stated=link.section == "orchestrator")
+    return Route(flow, labels.name_protocol(link.protocol, link.protocol_name))

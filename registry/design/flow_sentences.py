@@ -19,7 +19,7 @@ class Route(NamedTuple):
     flow: Flow
     protocol: str = ""
     is_stated: bool = True
-    """False if the target is only a possible reader of a topic."""
+    """False if the target is only a possible reader of a topic, or if a saga is needed but no step makes this call."""
 
 
 class FlowSentence(NamedTuple):
@@ -57,19 +57,22 @@ def _write(source: str, verb: str, targets: Iterable[str], through: str) -> str:
 
 
 def _drop_implied(routes: list[Route]) -> list[Route]:
-    """Leave out a saga's step that a contract shows, and a possible reader that is also a stated one."""
+    """Leave out what another route shows: a saga's step, the need for a saga, and a possible reader."""
     needs: set[tuple[str, str]] = set()
     messages = set()
+    stated_pairs = set()
     for flow, protocol, is_stated in routes:
         if protocol not in (EVENTS, SAGA):
             needs.update(flow.list_needs())
+        if is_stated:
+            stated_pairs.add(frozenset((flow.source, flow.target)))
         if is_stated and flow.kind == "message":
             messages.add((flow.source, flow.target))
     remaining = []
     for route in routes:
         ends = route.flow.source, route.flow.target
         if route.protocol == SAGA:
-            is_implied = ends in needs
+            is_implied = ends in needs if route.is_stated else frozenset(ends) in stated_pairs
         else:
             is_implied = not route.is_stated and ends in messages
         is_loop = route.flow.source and route.flow.source == route.flow.target
@@ -81,6 +84,8 @@ def _drop_implied(routes: list[Route]) -> list[Route]:
 def _choose_verb(route: Route) -> str:
     if route.flow.kind == "message" and not route.is_stated:
         return "may send to"
+    if not route.is_stated:
+        return "depends on"
     if route.flow.kind == "call" and not route.protocol:
         return "uses"
     return VERBS[route.flow.kind]

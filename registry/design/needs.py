@@ -23,6 +23,11 @@ class Involvement(NamedTuple):
     spellings: tuple[str, ...] = ()
     """Only for a name that matches no system: what a new one would have to be called."""
 
+    @property
+    def is_saga_call(self) -> bool:
+        """Only the orchestrator makes a saga's calls. The consumers merely depend on them."""
+        return self.role == "orchestrator"
+
 
 def list_involvements(record: DesignRecord, names: SystemNames) -> list[Involvement]:
     involvements = [*_iter_named(names), *_iter_calls(record), *_iter_topics(record, names), *_iter_saga(record, names)]

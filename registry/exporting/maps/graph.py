@@ -15,6 +15,7 @@ UNSIGNED = "unsigned"
 STATES = ("active", "deprecated", UNSIGNED, "proposed", "retired")
 LEVELS = ("low", "medium", "high", "critical")
 POSSIBLY_READ = "may read it"
+NEEDS_SAGA = "needs saga"
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,8 +205,10 @@ class Graph:
         flow = Flow(link.kind, self.places[link.start].title, self.places[link.end].title)
         if self.places[link.start].kind == "team":
             return FlowSentence(describe_flow(Route(flow)).text, link.words)
+        if link.protocols == (NEEDS_SAGA,):
+            return describe_flow(Route(flow, "saga", is_stated=False))
         is_stated = link.protocols != (POSSIBLY_READ,)
-        protocols = [protocol for protocol in link.protocols if protocol != POSSIBLY_READ]
+        protocols = [protocol for protocol in link.protocols if protocol not in (POSSIBLY_READ, NEEDS_SAGA)]
         return describe_flow(Route(flow, link.observed_load or ", ".join(protocols), is_stated))
 
     def restrict_to(self, keys: set[str]) -> Graph:
@@ -294,7 +297,7 @@ def _iter_uses(agreement: Agreement) -> Iterator[_Use]:
             if (event.publisher, reader) not in pairs_on_topics:
                 yield _Use(agreement, trace_message(event.publisher, reader), "events")
     for need in agreement.list_saga_needs():
-        yield _Use(agreement, trace_flow("", need.system, need.needed), "saga")
+        yield _Use(agreement, trace_flow("", need.system, need.needed), "saga" if need.is_saga_call else NEEDS_SAGA)
 
 
 def get_topic_key(topic: Topic) -> str:

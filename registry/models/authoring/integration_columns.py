@@ -36,7 +36,8 @@ _LINKS = """ARRAY(
         FROM registry_indexedcontract WHERE revision_id = version.id
         UNION SELECT 'events', '', '', '', unnest(consumer_slugs), publisher_slug, ''
         FROM registry_indexedevent WHERE revision_id = version.id
-        UNION SELECT CASE role WHEN 'possible_reader' THEN role ELSE section END, '', '', '', system, needed, ''
+        UNION SELECT CASE WHEN role IN ('possible_reader', 'orchestrator') THEN role ELSE section END,
+            '', '', '', system, needed, ''
         FROM registry_indexedsystem WHERE revision_id = version.id AND section IN ('topics', 'saga') AND needed <> ''
             AND (role <> 'possible_reader' OR system IN (
                 SELECT system_slug FROM registry_indexedparty WHERE revision_id = version.id AND role = 'consumer'))
@@ -55,6 +56,7 @@ class Link(NamedTuple):
     """The names of two systems that a section of the record connects. A party only has the one of its role."""
 
     section: str
+    """Or the role `possible_reader` or `orchestrator`. A link of the section `saga` is a need, but no call."""
     protocol: str
     """For a party of the newest version, the record's type."""
     protocol_name: str

@@ -86,3 +86,20 @@ def test_all_pages_have_the_same_words(catalog, ann, sections, expected):
     assert integration.current is not None
     [connection] = list_connections(DocumentView(integration.current.record))
     assert connection.sentence.startswith(expected)
+
+
+@pytest.mark.parametrize(
+    ("orchestrator", "step", "expected"),
+    [
+        (PAYMENTS, ORDERS, "Payment Service calls Order Service"),
+        (PAYMENTS, "bank", "Order Service depends on Payment Service"),
+        (None, PAYMENTS, "Order Service depends on Payment Service"),
+    ],
+)
+def test_only_the_orchestrator_of_a_saga_calls(catalog, ann, orchestrator, step, expected):
+    saga = {"orchestrator": orchestrator, "steps": [{"name": "Pay", "service": step}]}
+    integrations.create(name="One", slug="one", document={"parties": PARTIES, "saga": saga}, by=ann)
+    browser = sign_in(ann)
+    for path in ("/integrations/", f"/systems/{ORDERS}/", f"/landscape/?selected={ORDERS}"):
+        page = text(browser.get(path))
+        assert expected in page and "Order Service calls" not in page, path
