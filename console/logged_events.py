@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from django.db.models import Q, Value
+from django.db.models import Q, TextChoices, Value
 from django.urls import reverse
 from django.utils.text import Truncator, capfirst
 
@@ -21,6 +21,11 @@ REFERENCES = {
     "system": "system",
 }
 """The fields whose values are keys, slugs or usernames, and what those refer to."""
+CHOICES: dict[str, type[TextChoices]] = {
+    "role": Role,
+    "release_policy": Environment.ReleasePolicy,
+    "second_person": Environment.SecondPerson,
+}
 LABELS = {
     "groups": "Roles",
     "leads": "Lead of",
@@ -199,8 +204,8 @@ def _format(name: str, value: Any, event: Event, names: _Names) -> str:
         return ", ".join(_format(name, element, event, names) for element in value)
     if isinstance(value, dict):
         return ", ".join(f"{key}: {_format(key, element, event, names)}" for key, element in value.items())
-    if name == "role" and value in Role.values:
-        return str(Role(value).label)
+    if name in CHOICES and value in CHOICES[name].values:
+        return str(CHOICES[name](value).label)
     if name not in REFERENCES:
         return str(value)
     if isinstance(value, int):

@@ -36,5 +36,4 @@ def with_system_names(content: SafeString) -> SafeString:
 def team_name(slugs: str | list[str], separator: str = ", ") -> str:
     """Name one or several teams, with one query. A team that isn't in the catalog keeps its slug."""
     listed = [slugs] if isinstance(slugs, str) else slugs
-    names = dict(Team.objects.filter(slug__in=listed).values_list("slug", "name"))
-    return separator.join(names.get(slug, slug) for slug in listed)
+    return separator.join(Team.load_names(listed))

@@ -21,6 +21,7 @@ from registry.models import (
     Person,
     Review,
     Role,
+    Team,
     filter_acting,
     filter_by_permission,
 )
@@ -45,10 +46,22 @@ class Signers:
 
     role: Role
     people: tuple[Person, ...]
-    gap: str = ""
+    reason_if_empty: str = ""
+    teams: frozenset[str] = frozenset()
+    """For a lead's role, the teams that may sign."""
     groups: tuple[TeamGroup, ...] = ()
     """The teams that sign, if they differ from those that the record names."""
     leads: tuple[Lead, ...] = ()
+
+    @property
+    def gap(self) -> str:
+        """Why no one can sign, or "". It may need a query."""
+        if self.people:
+            return ""
+        if not self.teams:
+            return self.reason_if_empty
+        names = ", ".join(Team.load_names(sorted(self.teams)))
+        return f"No one leads {names}. The author, auditors and deactivated people don't count."
 
     def list_leads(self, teams: Collection[str]) -> tuple[Person, ...]:
         """Return the leads of these teams who can sign."""
@@ -199,23 +212,20 @@ def _build_team_signers(role: Role, members: list[Membership]) -> Signers:
 
 
 def _build_side_signers(role: Role, teams: set[str], groups: Iterable[dict[str, Any]], leads: list[Lead]) -> Signers:
-    gap = f"The record names no team for the {SIDES[role]}."
-    if teams:
-        gap = f"No one leads {', '.join(sorted(teams))}. The author, auditors and deactivated people don't count."
+    signers = _build_signers(role, _list_leads(teams, leads), f"The record names no team for the {SIDES[role]}.")
     team_groups = []
     for group in groups:
         names = ", ".join(lead.name for lead in _list_leads(group["teams"], leads))
         team_groups.append(TeamGroup(group["teams"], group["reason"], names, group.get("is_external", False)))
-    return replace(_build_signers(role, _list_leads(teams, leads), gap), groups=tuple(team_groups), leads=tuple(leads))
+    return replace(signers, teams=frozenset(teams), groups=tuple(team_groups), leads=tuple(leads))
 
 
 def _list_leads(teams: Collection[str], leads: Iterable[Lead]) -> list[Person]:
     return list(dict.fromkeys(person for person, slug in leads if slug in teams))
 
 
-def _build_signers(role: Role, people: Iterable[Person], gap: str) -> Signers:
-    unique_people = tuple(dict.fromkeys(people))
-    return Signers(role, unique_people, "" if unique_people else gap)
+def _build_signers(role: Role, people: Iterable[Person], reason_if_empty: str) -> Signers:
+    return Signers(role, tuple(dict.fromkeys(people)), reason_if_empty)
 
 
 def list_awaited_signers(open_review: Review, candidates: Candidates | None = None) -> list[tuple[Role, list[Person]]]:

@@ -81,7 +81,7 @@ def delete_environment(environment: Environment, *, by: Person, seen_plan: str =
 
 
 def plan_team_deletion(team: Team) -> DeletionPlan:
-    plan = DeletionPlan(f"The team {team.slug}", model_to_dict(team))
+    plan = DeletionPlan(f"The team {team.name}", model_to_dict(team))
     plan.add_dependents(team)
     _block_if_party(plan, IndexedParty.objects.filter(Q(team_slug=team.slug) | Q(named_team_slug=team.slug)))
     reviews = Review.objects.open().filter(requirement__teams__icontains=f'"{team.slug}"')
@@ -96,7 +96,7 @@ def plan_team_deletion(team: Team) -> DeletionPlan:
 
 
 def plan_system_deletion(system: System) -> DeletionPlan:
-    plan = DeletionPlan(f"The system {system.slug}", model_to_dict(system))
+    plan = DeletionPlan(f"The system {system.name}", model_to_dict(system))
     rows = IndexedSystem.objects.not_retired()
     involvements = rows.filter(system=system.slug) | rows.spelled_like(system)
     roles_by_integration = defaultdict(set)
@@ -119,7 +119,7 @@ def plan_system_deletion(system: System) -> DeletionPlan:
 
 
 def plan_environment_deletion(environment: Environment) -> DeletionPlan:
-    plan = DeletionPlan(f"The environment {environment.slug}", model_to_dict(environment))
+    plan = DeletionPlan(f"The environment {environment.name}", model_to_dict(environment))
     plan.add_dependents(environment)
     _block_if_valid(plan, Token.objects.filter(environment=environment))
     plan.block_if_used("integrations", list_names(_select_naming(environment), "slug"), REMOVE_FROM_RECORDS)

@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.access import permissions, scoping
 from registry.access.signers import list_signers
-from registry.models import Event, Review, ReviewCheck, Role, SignOff, locks
+from registry.models import Event, Review, ReviewCheck, Role, SignOff, Team, locks
 from registry.notifications import review_notices
 from registry.signing import coverage, requirements
 
@@ -37,7 +37,7 @@ def find(review: Review) -> str:
         if Role.AUTHOR in shortage.roles:
             return AUTHOR_HAS_LEFT
         roles = " and ".join(role.label.lower() for role in shortage.roles)
-        teams = f" for {', '.join(shortage.teams)}" if shortage.teams else ""
+        teams = f" for {', '.join(Team.load_names(shortage.teams))}" if shortage.teams else ""
         sentences.append(f"Too few people can sign as {roles}{teams}.")
     if not sentences:
         return ""

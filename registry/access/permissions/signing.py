@@ -18,11 +18,15 @@ from registry.models import (
     ReviewMode,
     Role,
     SignOff,
+    Team,
     filter_acting,
     filter_by_permission,
 )
 
 from .rights import get_permissions, has_permission, may_change, select_contributions_since_approval
+
+TEAM_NAMES = "{teams}"
+"""Stands in a refusal for names that take a query. Most refusals are never shown."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +35,7 @@ class RoleOffer:
 
     role: Role
     allowed: bool
-    reason: str = ""
+    refusal: str = ""
     authority: Person | None = None
     """The user for whom the signature is given: the signer, or an absent user who delegated it."""
     delegation: Delegation | None = None
@@ -41,6 +45,16 @@ class RoleOffer:
     """In a lead's role, the teams for which the signature is given."""
     other_side: RoleOffer | None = None
     """The other lead's role, which is signed with this one because the same team is on both sides."""
+    awaited_teams: tuple[str, ...] = ()
+    """In a lead's role that is refused, the teams whose leads may sign."""
+
+    @property
+    def reason(self) -> str:
+        before, mark, after = self.refusal.partition(TEAM_NAMES)
+        if not mark:
+            return self.refusal
+        names = ", ".join(Team.load_names(self.awaited_teams)) or "no team is named"
+        return before + names + after
 
     @property
     def label(self) -> str:
@@ -150,7 +164,8 @@ class _Eligibility:
                     role, True, "", authority, delegation, self._find_sign_off_to_carry(role, authority), teams
                 )
             refusals.append(reason)
-        return RoleOffer(role, False, refusals[0])
+        awaited_teams = self.review.find_teams_to_sign(role) if TEAM_NAMES in refusals[0] else ()
+        return RoleOffer(role, False, refusals[0], awaited_teams=tuple(sorted(awaited_teams)))
 
     def _check_signer(self, role: Role, minimum: int) -> str:
         """Return why nobody may sign the role, or why this user may not, even as a delegate. Return "" if they may."""
@@ -243,8 +258,7 @@ class _Eligibility:
     def _check_lead(self, role: Role, authority: Person) -> str:
         if self._list_led_teams(role, authority):
             return ""
-        team_names = ", ".join(sorted(self.review.find_teams_to_sign(role))) or "no team is named"
-        return f"Only a lead of the {SIDES[role]}'s team signs this ({team_names})."
+        return f"Only a lead of the {SIDES[role]}'s team signs this ({TEAM_NAMES})."
 
     def _check_approver(self, authority: Person) -> str:
         granted = self.granted if authority == self.person else get_permissions(authority)

@@ -1,5 +1,6 @@
 """Users and teams."""
 
+from collections.abc import Sequence
 from functools import cached_property
 from typing import Any
 
@@ -164,6 +165,12 @@ class Team(models.Model):
 
     def __str__(self) -> str:
         return self.name
+
+    @classmethod
+    def load_names(cls, slugs: Sequence[str]) -> list[str]:
+        """Return the name of each team. One that isn't in the catalog keeps its slug."""
+        names = dict(cls.objects.filter(slug__in=slugs).values_list("slug", "name"))
+        return [names.get(slug, slug) for slug in slugs]
 
     def list_signed_slugs(self, review_id: int | None) -> list[str]:
         """Return the teams that its leads sign for: itself, and those that joined it while this review was open."""

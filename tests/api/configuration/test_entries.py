@@ -196,9 +196,9 @@ def test_an_architect_adds_a_system_but_changes_none(catalog, ann, client_for):
 @pytest.mark.parametrize(
     ("entry", "detail"),
     [
-        ("teams/payments", "The team payments is in use by systems: payment-service."),
-        ("systems/order-service", "The system order-service is in use by integrations: orders-to-payments."),
-        ("environments/production", "The environment production is in use by releases of: orders-to-payments."),
+        ("teams/payments", "The team Payments is in use by systems: payment-service."),
+        ("systems/order-service", "The system Order Service is in use by integrations: orders-to-payments."),
+        ("environments/production", "The environment Production is in use by releases of: orders-to-payments."),
     ],
 )
 def test_what_is_in_use_is_not_deleted(approved, admin, entry, detail):

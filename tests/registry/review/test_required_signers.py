@@ -62,7 +62,7 @@ def test_owner_in_the_catalog_signs_instead_of_the_named_team(draft, ann, paul, 
     assert list(Review.objects.waiting_for_team("treasury")) == [review]
     assert not Review.objects.waiting_for_team("payments")
     assert Notice.objects.filter(person=tess).exists() and not Notice.objects.filter(person=paul).exists()
-    with pytest.raises(NotAllowed, match=r"Only a lead of the provider's team signs this \(treasury\)"):
+    with pytest.raises(NotAllowed, match=r"Only a lead of the provider's team signs this \(Treasury\)"):
         sign_as(review, "provider_lead", paul)
     assert sign_as(review, "provider_lead", tess).saw["teams"] == ["treasury"]
 
