@@ -24,7 +24,7 @@ class Dependent:
 
 
 _OF_TEAM = (
-    Dependent(models.System, "team", "systems", "slug", "Give them to another team first."),
+    Dependent(models.System, "team", "systems", "name", "Give them to another team first."),
     Dependent(models.DeadLetterSource, "team", "dead-letter sources", "place", "Delete them, or add them to a design."),
     Dependent(models.Membership, "team", "memberships of", "person__username"),
 )

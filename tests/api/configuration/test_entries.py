@@ -196,7 +196,7 @@ def test_an_architect_adds_a_system_but_changes_none(catalog, ann, client_for):
 @pytest.mark.parametrize(
     ("entry", "detail"),
     [
-        ("teams/payments", "The team Payments is in use by systems: payment-service."),
+        ("teams/payments", "The team Payments is in use by systems: Payment Service."),
         ("systems/order-service", "The system Order Service is in use by integrations: orders-to-payments."),
         ("environments/production", "The environment Production is in use by releases of: orders-to-payments."),
     ],

@@ -175,7 +175,7 @@ def test_a_mistake_in_one_file_is_named_and_nothing_of_the_folder_is_saved(run):
         ("teams:\n- slug: a\n\tname: A", 3, "a tab indents this line"),
         ("teams:\n- {slug: a, name: A}\n- {slug: a, name: B}", 3, "teams[a]: is also in a.yaml, line 2."),
         ("teams:\n- slug: a\n  name: A\n  leads: [kim]", 4, "there is no person 'kim'."),
-        ("\nteams:\n- {slug: payments, delete: true}", 3, "in use by systems: payment-service. Give them to another"),
+        ("\nteams:\n- {slug: payments, delete: true}", 3, "in use by systems: Payment Service. Give them to another"),
         ("people:\n- {username: ada, roles: []}", 2, "You can't remove your own right"),
         ("house-rules:\n- id: a\n  require:\n    sla.rpo:\n      most: 1", 5, "require.sla.rpo.most"),
     ],
