@@ -14,8 +14,8 @@ from tests.withholding.traces import KEY, MARK
 pytestmark = pytest.mark.long("released")
 PASTE = f"""
 from registry.models import Person
-from registry.authoring import integrations, revisions
-from registry.review import threads
+from registry.services.authoring import integrations, revisions
+from registry.services.review import threads
 ann = Person.objects.get(username="ann")
 draft = integrations.create(name="Accident", slug="accident", by=ann).current
 for purpose in ("Use {KEY[:14]} here", "Use {KEY} here", "x " * 90 + "{KEY}", "Removed"):
