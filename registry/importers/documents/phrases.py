@@ -87,6 +87,10 @@ def parse_name(text: str | None, *, is_system: bool = False) -> str | None:
         return None
     if is_slug(text):
         return text
+    name, _, remark = text.partition(" (")
+    if remark == f"{to_kebab_case(name)})":
+        # An export that was copied as plain text says the same thing twice: `Web Shop (web-shop)`.
+        return remark[:-1]
     return to_kebab_case(text) or (is_system and derive_slug(text)) or None
 
 

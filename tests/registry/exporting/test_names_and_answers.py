@@ -14,6 +14,7 @@ from registry.design.record.answers import Answer
 from registry.design.record.base import holds_parts
 from registry.exporting.catalog_names import CatalogNames
 from registry.importers import Folder, read, read_folder
+from registry.importers.documents.phrases import parse_system
 from tests.full_record import FULL
 
 from .samples import COVER
@@ -157,3 +158,7 @@ def test_an_answer_in_any_place_imports_as_the_same_record(are_blocks, first):
     imported = read(export("markdown", record), "a.md")
     assert record.answers
     assert (imported.document, imported.left_out) == (documents.dump(record), ())
+
+
+def test_a_name_with_its_own_slug_is_one_system_in_plain_text_too():
+    assert list(map(parse_system, ("Web Shop (web-shop)", "Billing (old)"))) == ["web-shop", "billing-old"]
