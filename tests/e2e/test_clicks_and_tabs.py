@@ -4,7 +4,8 @@ import pytest
 from playwright.sync_api import expect
 
 from registry.authoring import revisions
-from tests.console.document.blocks import load_revision
+from registry.models import Person
+from tests.console.document.blocks import load_revision, store
 from tests.e2e import editor_page
 from tests.e2e.editor_page import DESIGN, load_document
 from tests.e2e.writing import Author, paste
@@ -159,6 +160,13 @@ def test_yes_alone_chooses_no_answer_and_names_both(visit):
     author.page.keyboard.type("Yes, b")
     author.finish()
     assert load_document()["contracts"][0]["idempotent_by_nature"]
+
+
+def test_a_contract_without_operations_shows_where_to_type_one(visit, draft):
+    draft.document["contracts"][0]["operations"] = []
+    store(draft.document, Person.objects.get(username="ann"))
+    line = visit("ann", "").locator("[data-block='contracts.~0.operations'].is-unused > .block-body")
+    expect(line).to_have_css("opacity", "1")
 
 
 def test_a_sentence_typed_into_a_choice_chooses_nothing(visit):
