@@ -235,7 +235,7 @@ class NewRedrive(Shape):
     idempotency_key: Annotated[Text, StringConstraints(max_length=100)]
     """A unique key. A second request with the same key returns the same redrive."""
     rate_per_minute: Key | None = None
-    """The maximum rate. Default: half of the design's limit, or 600 if it has none."""
+    """The maximum rate. Default: half of the design's limit. Without one, 600, or 6,000 for up to 50 messages."""
     needs_evidence: bool = True
     """Whether a wave waits for `skip_wait` if the broker can't tell what became of the one before."""
 
