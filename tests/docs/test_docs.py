@@ -10,7 +10,7 @@ from server import references
 
 PROJECT = Path(__file__).parents[2]
 PACKAGE_PAGES = sorted(
-    [*PROJECT.glob("registry/*/README.md"), PROJECT / "console/README.md", PROJECT / "api/README.md"]
+    [*PROJECT.glob("registry/**/README.md"), PROJECT / "console/README.md", PROJECT / "api/README.md"]
 )
 PAGES = sorted(
     [
@@ -48,11 +48,14 @@ def test_paths_in_the_guides_for_developers_exist(name: str) -> None:
     assert paths and [path for path in paths if not (PROJECT / path).exists()] == []
 
 
-@pytest.mark.parametrize("page", PACKAGE_PAGES, ids=lambda page: page.parent.name)
-def test_a_package_is_on_the_map_and_its_readme_names_what_exists(page: Path) -> None:
-    assert f"]({page.relative_to(PROJECT)})" in (PROJECT / "ARCHITECTURE.md").read_text()
+@pytest.mark.parametrize("page", PACKAGE_PAGES, ids=lambda page: str(page.parent.relative_to(PROJECT)))
+def test_a_package_is_linked_and_its_readme_names_what_exists(page: Path) -> None:
+    outer_page = page.parents[1] / "README.md"
+    if outer_page not in PACKAGE_PAGES:
+        outer_page = PROJECT / "ARCHITECTURE.md"
+    assert f"]({page.relative_to(outer_page.parent)})" in outer_page.read_text()
     text = page.read_text()
-    folders = (page.parent, PROJECT, PROJECT / "registry/models" / page.parent.name)
+    folders = (page.parent, page.parents[1], PROJECT, PROJECT / "registry/models" / page.parent.name)
     for path in re.findall(r"`(\w[\w/]*(?:/\w*|\.py|\.yaml))`", text):
         assert any((folder / path).exists() for folder in folders), path
     steps = text.partition("\n## One path")[2]
