@@ -37,6 +37,7 @@ class TokenAuthentication(BaseAuthentication):
         if header is None:
             return None
         try:
+            # The caller isn't known yet, so the lookup has to see all rows.
             with scoping.lift_limits():
                 token = tokens.find(parse_token(header))
         except NotAllowed as error:
@@ -44,6 +45,8 @@ class TokenAuthentication(BaseAuthentication):
         if token is None:
             raise AuthenticationFailed("This token is unknown, expired or revoked, or its account is deactivated.")
         origin.add_token(token.prefix)
+        # Both calls of `admit` affect the rest of the request: they mask withheld texts, and limit an external user's
+        # rows.
         withholding.admit(token)
         if token.person:
             scoping.admit(token.person)

@@ -101,6 +101,7 @@ def read_content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
         # Django's own limit applies to `body`, but not to `read`.
         body = request.body if max_size <= MAX_BODY_SIZE else request.read(max_size + 1)
     except RequestDataTooBig:
+        # A stand-in that is too large, so that it is refused below.
         body = b" " * (MAX_BODY_SIZE + 1)
     if len(body) > max_size:
         fix = "" if max_size == MAX_BODY_SIZE else "Leave out what is not needed."

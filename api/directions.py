@@ -49,6 +49,7 @@ class DirectionsMiddleware:
 
 
 def _correct_slash(request: HttpRequest) -> HttpResponse | None:
+    """Point to the same URL with or without its last slash, if that has a route. Otherwise return None."""
     has_slash = request.path.endswith("/")
     path = request.path.rstrip("/") if has_slash else f"{request.path}/"
     if not _has_route(path) or (not has_slash and _has_route(request.path)):
@@ -70,7 +71,10 @@ def _has_route(path: str) -> bool:
 
 
 def _sends_token_to_sign_in(request: HttpRequest, response: HttpResponseBase) -> bool:
-    """A proxy for single sign-on may add a token of its own to a browser's requests, which still has to sign in."""
+    """Return whether a request with a token of the registry was redirected to the sign-in page.
+
+    A proxy for single sign-on may add a token of its own to a browser's requests, which still has to sign in.
+    """
     if not parse_token(request.headers.get("Authorization", "")).startswith("reg_"):
         return False
     return response["Location"].partition("?")[0] in (reverse(settings.LOGIN_URL), "/admin/login/")

@@ -50,6 +50,7 @@ class IgnoredParamsMiddleware:
         query: Any = WatchedQuery(request.GET.urlencode(), encoding=request.GET.encoding)
         request.GET = query
         response = self.get_response(request)
+        # `more` asks for longer lists, and only has an effect with one of these values.
         if query.get("more") not in map(str, shortening.STEPS):
             note(request, "more")
         if response.status_code < 400 and (ignored := query.list_ignored()):

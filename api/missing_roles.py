@@ -5,7 +5,7 @@ from registry.models.review.reviews import SIDES, Review
 
 
 def list_missing_roles(review: Review) -> list[MissingRole]:
-    """Reads the review's document and signatures."""
+    """Return the roles that still have to sign. This needs the review's document and signatures."""
     if not review.is_open:
         return []
     missing_roles = []

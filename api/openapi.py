@@ -40,7 +40,10 @@ EXTRA_SECURITY_SCHEMES = {
 
 
 def postprocess_schema(result: dict[str, Any], generator: Any, request: Any, public: bool) -> dict[str, Any]:
-    """Add units to the components, and replace plain objects that contain a component by a reference to it."""
+    """Complete the generated description with units, summaries, examples and the introduction.
+
+    A field with `x-component` is a plain object in its shape, and becomes a reference to that component.
+    """
     schemas = result["components"]["schemas"]
     # `Attachment` is the answer to an upload, and components are named after their classes.
     schemas["RecordAttachment"] = Attachment.model_json_schema(mode="serialization") | {"title": "RecordAttachment"}

@@ -1,4 +1,7 @@
-"""Cuts the answers for a token that is pinned to a release (ADR 54)."""
+"""Cuts the answers for a token that is pinned to a release (ADR 54).
+
+A release is here one of the registry itself, such as 0.7.0. To cut is to remove the fields that it didn't have.
+"""
 
 import json
 import re
@@ -31,7 +34,7 @@ def mark_etag(etag: str, release: str) -> str:
 
 
 def cut_answer(request: Request, response: HttpResponse) -> None:
-    """Files, such as exports, stay whole."""
+    """Remove the fields that the token's release didn't have from the response. Files, such as exports, stay whole."""
     release = get_pinned_release(request)
     api = released_api.load(release)
     if api is None:

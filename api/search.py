@@ -54,6 +54,7 @@ def _serialize_hit(hit: finder.Hit) -> shapes.Hit:
 
 
 def _build_url(hit: finder.Hit) -> str | None:
+    # An "act" is a hit in the audit log.
     if hit.kind in ("system", "team", "environment", "tag", "person", "act") or isinstance(hit.row, DeadLetterSource):
         return None
     version = f"/revisions/{hit.row.version}" if isinstance(hit.row, Revision) else ""

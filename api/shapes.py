@@ -284,4 +284,5 @@ ReleaseKind = Literal[
 ]
 Uptake = Literal["on", "behind", "refused", "differs", "silent", "unknown"]
 Reason = Annotated[str, StringConstraints(strict=True, max_length=2_000)]
+# The release that a caller takes for the current one. 0 means no release, and None that it names none.
 SeenRelease = Annotated[int | None, Field(default=None, ge=0, le=2**53)]

@@ -1,1 +1,1 @@
-"""Design records: read, save, check and import."""
+"""Design records: read, save, check and submit."""

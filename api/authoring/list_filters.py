@@ -62,7 +62,10 @@ PARAMETERS = (
 
 
 def parse(request: Request) -> tuple[dict[str, Any], Q]:
-    """Return the arguments of `listing`, and the condition for those that it only takes once."""
+    """Return the arguments for `Integration.objects.listing`, and a condition for the repeated filters.
+
+    `listing` takes one value for most filters, so several values become a union of its queries.
+    """
     filters = query_params.parse_repeated(request, query_params.to_choices(FILTER_PARAMETERS))
     _note_ignored(request, filters)
     version_filters: dict[str, Any] = {name: filters.pop(name, []) for name in VERSION_FILTERS}

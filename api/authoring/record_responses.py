@@ -93,6 +93,7 @@ def serialize_difference(
 
 
 def list_rewordings(verdict: verdicts.Verdict) -> list[str]:
+    """Return the changes that weren't compared, and that are harmless if the new words mean the same."""
     return [f"{NOT_COMPARED}{effect}" for effect in verdict.effects if effect.is_rewording]
 
 

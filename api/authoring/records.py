@@ -100,6 +100,7 @@ class IntegrationDetail(Endpoint):
             if body.name is not None:
                 corrections.rename(integration, body.name, by=by)
             if body.is_running is not None:
+                # `refused` has an entry if the mark couldn't be changed.
                 for _, reason in labels.mark_running([integration.pk], is_running=body.is_running, by=by).refused:
                     raise Conflict(f"{integration.name} {reason}.")
         return self.get(request, slug)
@@ -155,6 +156,7 @@ class RevisionDetail(Endpoint):
         """Get a design record as JSON or YAML. `draft` is the open version, `in-force` the approved one."""
         target = get_revision(slug, version)
         response = build_document_response(request, target, pins.get_pinned_release(request))
+        # The first ETag is that of the record as cut for a pin, and the second that of the whole record.
         for etag in (response["ETag"], _mark_format(request, target.etag)):
             if etags.is_unchanged(request.headers.get("If-None-Match"), etag):
                 return HttpResponse(status=304, headers=dict(response.items()))
@@ -336,7 +338,7 @@ class ReviewList(Endpoint):
 
 
 def build_document_response(request: Request, revision: Revision, release: str) -> Response:
-    """Return the document with the fields of `release`."""
+    """Return the document with the fields that `release` of the registry had, or with all fields for ""."""
     document = upgrade(revision.document, stored_format=revision.format)
     visible = released_api.cut_record(document, release)
     headers = {

@@ -90,6 +90,7 @@ def _serialize_event(row: IndexedEvent) -> shapes.EventDeclaration:
         publisher=row.publisher_slug,
         consumers=row.consumer_slugs,
         topics=row.topic_names,
+        # `live_in` is an annotation of the query.
         is_live=bool(vars(row)["live_in"]),
     )
 

@@ -69,6 +69,7 @@ class Correct(Endpoint):
         body = bodies.parse_body(request, shapes.ChangeSetCorrections)
         texts = {}
         for entry in _choose(change_set, list(body.values)):
+            # An edit that only reorders a list has no value to correct. None keeps the others' positions.
             paths = [None if edit.get("is_order") else edit["path"] for edit in entry.edits]
             for path, text in body.values[entry.integration.slug].items():
                 if path not in paths:
@@ -140,6 +141,7 @@ def _move(request: Request, key: int, action: Action) -> shapes.ChangeSet:
 
 
 def _must_be_named(move: moving.Move) -> bool:
+    """Return whether moving this record may have side effects, so that the request has to name it."""
     if move.plan.needs_confirmation or move.plan.rollbacks_to_confirm:
         return True
     before = move.plan.before
@@ -157,6 +159,7 @@ def _find(request: Request, key: int) -> tuple[ChangeSet, Person]:
 
 
 def _choose(change_set: ChangeSet, slugs: list[str] | None) -> list[ChangeSetEntry]:
+    """Return the entries of these integrations, or all entries for None."""
     entries = {entry.integration.slug: entry for entry in reading.list_entries(change_set)}
     if slugs is None:
         return list(entries.values())

@@ -27,6 +27,7 @@ from registry.support.errors import Conflict
 UNPAGED = ("environments", "systems", "teams")
 """Lists that release 0.1.0 returned whole."""
 PARAMETERS = {"slug": "<name:slug>", "id": "<int:key>", "username": "<text:username>"}
+"""The URL's parameter for each `address` of a resource, which is the field that identifies its entries."""
 OTHER_OPERATION_IDS = {"list_dead_letter_sources": "list_dead_letter_source_settings"}
 """Replacements for names that other endpoints have."""
 NO_STORE = {"Cache-Control": "no-store"}
@@ -88,6 +89,7 @@ class EntryDetail(ResourceEndpoint):
         with transaction.atomic():
             lock_configuration()
             row = self.get_row(address)
+            # `read_kept` has the stored values for the fields that the body leaves out.
             fields = parse_entry(resource.entry, resource.read_kept(row) | raw_fields)
             return Response(self.serialize(resource.write(fields, row, by=by).row))
 
@@ -118,6 +120,7 @@ def build_routes() -> Iterator[URLPattern]:
 
 
 def _build_view(endpoint: type[ResourceEndpoint], resource: Resource[Any]) -> Callable[..., Any]:
+    """Return the endpoint's view for one resource. Each gets a subclass, which carries its own description."""
     view: Any = type(f"{type(resource).__name__}{endpoint.__name__}", (endpoint,), {"resource": resource})
     described_view: type[Endpoint] = extend_schema_view(**_describe_methods(resource)[endpoint])(view)
     return described_view.as_view()

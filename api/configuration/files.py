@@ -29,5 +29,6 @@ class Configuration(Endpoint):
                 texts[name] = YamlRenderer().render(content).decode()
                 # External users can't apply files.
                 if content[name] and not get_person(request).is_restricted:
+                    # `store` remembers the entries, and returns a comment with the ID of that base.
                     texts[name] = bases.store(resource, content[name]) + texts[name]
         return ConfigurationFiles(files=texts, not_allowed=not_allowed)

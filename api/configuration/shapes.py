@@ -22,6 +22,8 @@ class DerivedShape(Shape):
 
 @dataclass(frozen=True, slots=True)
 class Shapes:
+    """The bodies of POST (`new`) and PATCH (`change`), and the answers. `created` adds a secret, if there is one."""
+
     new: type[Shape]
     change: type[Shape]
     stored: type[Shape]

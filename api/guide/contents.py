@@ -51,6 +51,7 @@ def index_operations(description: Node) -> dict[str, tuple[str, str, Node]]:
 
 def _build_entry(method: str, path: str, operation: Node) -> Node:
     operation_id = operation["operationId"]
+    # The lowest status is that of a success.
     status = min(operation["responses"])
     body = operation.get("requestBody", {})
     parameters = sorted(operation.get("parameters", ()), key=lambda parameter: parameter["in"] != "path")

@@ -1,4 +1,7 @@
-"""Adds whole requests with their real answers to the API description."""
+"""Adds whole requests with their real answers to the API description.
+
+Both are stored by operation ID. A request's `as` names who sends it.
+"""
 
 import functools
 import json

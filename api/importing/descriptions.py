@@ -190,6 +190,7 @@ def _serialize_descriptions(revision: Revision) -> ApiDescriptions:
         )
         for description in Description.objects.for_revision(revision)
     ]
+    # An approved version gets an empty verdict. `others` are the other integrations that use what has changed.
     verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision.based_on, revision)
     others = consumers.find_visible(revision, revision.record, verdict) if verdict.described_effects else None
     breaking, not_compared = verdict.breaking, verdict.not_compared

@@ -143,6 +143,7 @@ def read_environments(request: Request) -> dict[str, str]:
 
 
 def _list_cut_fields(request: Request, document: dict[str, Any]) -> list[shapes.ImportNote]:
+    """Return a note for each imported value that the token's pin removes from the answer."""
     release = pins.get_pinned_release(request)
     if not release:
         return []

@@ -1,1 +1,1 @@
-"""Health and metrics."""
+"""Health, metrics, alerts, checks, test results, and the files for monitoring tools."""

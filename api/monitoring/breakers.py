@@ -26,6 +26,8 @@ MISSED_FOR = timedelta(minutes=10)
 """How long a silent instance with an open breaker leaves the value unknown."""
 REMOVED_FOR = timedelta(minutes=15)
 """How long the breaker of a contract that has left the design counts after a call. Without calls, it never closes."""
+# `calls > 2 * failures + rejected` says that in this minute more calls succeeded than failed or were rejected. HAVING
+# leaves out a contract whose open breakers are all silent, and one with only silent instances.
 _BREAKERS = f"""
     WITH breaker AS (
         SELECT report.integration_id, report.environment_id, report.reported_at, entry.key AS contract,

@@ -5,7 +5,10 @@ A name that was never released has none, so that the number of time series is bo
 
 
 def build_is_served(row: str) -> str:
-    """Return an SQL condition. `row` is a table with the columns `integration_id`, `environment_id` and `contract`."""
+    """Return an SQL condition: whether the environment's newest release has the contract of `row`.
+
+    `row` is a table with the columns `integration_id`, `environment_id` and `contract`.
+    """
     return f"""EXISTS (
         SELECT FROM registry_indexedcontract designed
         WHERE designed.name = {row}.contract AND designed.revision_id = (
@@ -17,7 +20,10 @@ def build_is_served(row: str) -> str:
 
 
 def build_was_called(row: str) -> str:
-    """Return an SQL condition with the parameter `called_since`. Only contracts that were released have days."""
+    """Return an SQL condition: whether the contract of `row` was called since the parameter `called_since`.
+
+    Only contracts that were released have rows of daily traffic.
+    """
     return f"""EXISTS (
         SELECT FROM registry_trafficday called
         WHERE called.integration_id = {row}.integration_id AND called.environment_id = {row}.environment_id

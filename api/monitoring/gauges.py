@@ -244,3 +244,4 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
         _build_checks_sql("checked.duration_ms / 1000.0"),
     ),
 }
+"""The help text, labels and SQL of each gauge. A row of the SQL has the labels' values, and then the number."""

@@ -7,7 +7,7 @@ from registry.operations import self_check
 from registry.operations.self_check import State
 
 CHECKS = ("postgresql", "migrations", "pool", "valkey", "worker", "beat")
-"""The others don't concern a load balancer: a refused e-mail or an old backup makes no request fail or wait."""
+"""The parts of the self-check that concern a load balancer. An old backup, for example, makes no request fail."""
 NO_STORE = {"Cache-Control": "no-store"}
 
 

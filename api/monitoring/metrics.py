@@ -24,7 +24,7 @@ PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-F
 
 
 class Contents(CollectorRegistry):
-    """Repeats each label `environment` under a name that no scrape job uses."""
+    """The metrics from the database. Each label `environment` is repeated under a name that no scrape job uses."""
 
     def collect(self) -> Iterator[Metric]:
         for family in super().collect():
@@ -57,7 +57,7 @@ def metrics(request: HttpRequest) -> HttpResponse:
 
 
 def _render_contents() -> bytes:
-    """Return nothing if the database doesn't answer."""
+    """Return the metrics from the database, or nothing if it doesn't answer."""
     if server_probes.find_database_error():
         return b""
     try:

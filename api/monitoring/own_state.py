@@ -12,7 +12,7 @@ from registry.operations import backups
 
 
 class ProcessCollector(Collector):
-    """Needs no database."""
+    """Collects whether the database and the worker are alive. It needs no database itself."""
 
     def __init__(self, *, is_database_up: bool) -> None:
         self.is_database_up = is_database_up

@@ -75,7 +75,9 @@ class MonitoringFileEndpoint(Endpoint):
             valid = ", ".join(option.name for option in RENDERINGS)
             raise ApiError("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
         environment = parse_environment(request)
+        # A file with routes is one for Alertmanager. Without a slug, the file is about all integrations.
         with_retired = rendering.has_routes and not slug
+        # The fingerprint identifies the designs that the file is written from, and is empty if there are none.
         fingerprint = designs.compute_fingerprint(slug, environment, with_retired=with_retired)
         if slug and not fingerprint:
             raise Http404

@@ -186,6 +186,7 @@ class JunitResults(Endpoint):
 
 
 def _require_reporter(request: Request, owner: Integration) -> Person | System:
+    """Return who reports. A system that may not report gets a 404, as if the integration didn't exist."""
     by = _get_reporter(request)
     try:
         permissions.require_result_reporter(by, owner)

@@ -23,6 +23,7 @@ COUNTERS = {
     "refused": ("refused", "Calls answered with 401, 403 or 429, from the SDKs that count them."),
     "timeouts": ("timeouts", "Attempts that timed out."),
 }
+"""The ending of the metric's name, and its help text, for each column of the totals."""
 REMOVED_FOR = timedelta(days=7)
 """How long a contract that has left the design keeps its totals after a call. A job may call it only once a week."""
 # Without the OFFSET, PostgreSQL looks each contract up twice.

@@ -1,4 +1,7 @@
-"""Access to live settings, shared by Django and the front: query parameters, tokens and refusals."""
+"""Access to live settings, shared by Django and the front: query parameters, tokens and refusals.
+
+A grant is what one token may read.
+"""
 
 import hashlib
 import re
@@ -45,6 +48,8 @@ class Wait:
     def is_over(self, newest: int, counter: int) -> bool:
         """Return whether to respond with the settings: if there is a newer release, or if the client's number was never
         assigned here, which happens after a restore from backup.
+
+        `newest` is the newest release that the token may read, and `counter` the environment's last number.
         """
         return newest > self.after or self.after > counter
 

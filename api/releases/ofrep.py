@@ -1,5 +1,7 @@
 """Live settings for the OpenFeature Remote Evaluation Protocol. A flag is an integration, a contract or a single
 setting.
+
+`place` holds the URL's parameters: the flag's `key`, or nothing for all flags.
 """
 
 from collections.abc import Iterator

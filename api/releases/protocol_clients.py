@@ -113,4 +113,5 @@ def _parse_authorization(header: str) -> str:
     try:
         return base64.b64decode(encoded.strip(), validate=True).decode().partition(":")[2]
     except binascii.Error, ValueError:
+        # No token is "?", so an unreadable header is refused as a wrong token, and not as a missing one.
         return "?"

@@ -43,6 +43,7 @@ ARGUMENTS = {
     Action.END_OVERRIDE: (),
     Action.APPROVE: (),
 }
+"""The query parameters that each action takes, besides `environment`."""
 PARAMETERS = (
     query_parameter("environment", "The slug of the environment. Required."),
     query_parameter("action", "The step. Default: promote.", tuple(action.value for action in ARGUMENTS)),
@@ -135,7 +136,10 @@ def _parse_patch(text: str) -> dict[str, Any]:
 
 
 def _serialize_plan(plan: Plan) -> dict[str, Any]:
-    """The settings stay as they are served, without the fields that the design doesn't set."""
+    """Return the plan as JSON.
+
+    The settings bypass their shape, which would add the fields that the design doesn't set.
+    """
     ends = [
         plan_shapes.PlannedEnding(
             kind=ending.kind,

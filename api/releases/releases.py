@@ -1,4 +1,8 @@
-"""Releases, overrides and live status of an integration, for scripts, with the same functions as the console."""
+"""Releases, overrides and live status of an integration, for scripts, with the same functions as the console.
+
+A body's `seen` is the release that the caller takes for the current one, and its `plan` the digest of a plan that they
+have read. `to_confirmed` marks that digest as confirmed, so that the step may drop contracts in use.
+"""
 
 import re
 

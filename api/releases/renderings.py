@@ -64,6 +64,7 @@ def losses(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
 def _resolve(
     request: HttpRequest, slug: str, dialect: str
 ) -> HttpResponse | tuple[Grant, ServedRelease, Dialect, Rendering]:
+    """Write the file that the request asks for, or return the response that refuses it."""
     try:
         grant = protocol_clients.load_grant(protocol_clients.hash_request_token(request))
     except protocol_clients.AccessError as error:
@@ -89,6 +90,7 @@ def _resolve(
         settings,
         has_unique_names=names == "unique",
         only_contract=contract,
+        # The neighbours are the system's other integrations, whose files may use the same names.
         neighbours=(protocol_clients.parse_settings(other) for other in grant.releases if other is not release),
     )
     return grant.limit_to(release), release, selected_dialect, rendering

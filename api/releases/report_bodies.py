@@ -39,7 +39,10 @@ def convert_integrations(report: report_shapes.InstanceReport) -> dict[str, Inte
 
 
 def convert_unserved(report: report_shapes.InstanceReport) -> dict[tuple[str, str], Counters]:
-    """A name that can't be kept is left out, because a typing error must not cost the rest of the report."""
+    """Return the totals of calls without settings, by the names of integration and contract.
+
+    A name that can't be kept is left out, because a typing error must not cost the rest of the report.
+    """
     unserved: dict[tuple[str, str], Counters] = {}
     for integration, by_contract in report.unserved.items():
         for contract, counters in by_contract.items():
@@ -131,13 +134,16 @@ def _convert_integration(report: report_shapes.IntegrationReport) -> Integration
 
 
 def _convert_own_url(report: report_shapes.OwnUrlReport) -> OwnUrl:
-    """A login, a path or a query can hold a key."""
+    """Keep a reported URL only if it is just an origin, because a login, a path or a query can hold a key."""
     is_origin = report.origin is not None and _ORIGIN.fullmatch(report.origin)
     return OwnUrl(report.origin if is_origin else None, report.differs)
 
 
 def _index_readers(reports: list[report_shapes.MessageReport]) -> dict[tuple[str, str], report_shapes.MessageReport]:
-    """A name that no record can have is left out, so that it doesn't cost the rest of the report."""
+    """Return the reports by topic and consumer group.
+
+    A name that no record can have is left out, so that it doesn't cost the rest of the report.
+    """
     readers: dict[tuple[str, str], report_shapes.MessageReport] = {}
     for report in reports:
         names = report.topic, report.group

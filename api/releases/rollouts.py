@@ -1,4 +1,7 @@
-"""Rollouts of an integration, for scripts."""
+"""Rollouts of an integration, for scripts.
+
+`to_confirmed` marks the digest of a plan that the caller has read as their confirmation of its effects.
+"""
 
 from django.shortcuts import get_object_or_404
 from rest_framework.request import Request

@@ -1,4 +1,7 @@
-"""Scheduled releases, for scripts."""
+"""Scheduled releases, for scripts.
+
+`to_confirmed` marks the digest of a plan that the caller has read as their confirmation of its effects.
+"""
 
 from django.shortcuts import get_object_or_404
 from rest_framework.request import Request

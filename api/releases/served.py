@@ -94,7 +94,10 @@ class ServedSettingsList(Endpoint):
 
 
 def _refuse_unknown_slugs(filters: dict[str, list[str]]) -> None:
-    """An empty list for a misspelt team would say that none of its overrides runs."""
+    """Refuse a filter that names nothing.
+
+    An empty list for a misspelt team would say that none of its overrides runs.
+    """
     for name, slugs in filters.items():
         known_slugs = MODELS[name].objects.filter(slug__in=slugs).values_list("slug", flat=True)
         if unknown_slugs := sorted(set(slugs) - set(known_slugs)):
@@ -103,7 +106,7 @@ def _refuse_unknown_slugs(filters: dict[str, list[str]]) -> None:
 
 
 def _serialize_releases(releases: QuerySet[Release]) -> defaultdict[int, list[ServedEnvironment]]:
-    """Return them by the ID of their integration."""
+    """Return what the releases serve, by the ID of their integration."""
     environments = defaultdict(list)
     releases = releases.select_related("environment", *(f"override__{name}" for name in OVERRIDE_RELATIONS))
     for release in releases.order_by("environment__position", "environment_id"):

@@ -3,6 +3,8 @@ Django views.
 
 The front (server/front) returns the same responses from memory. It falls back to these views, which also serve
 installations without a front.
+
+A grant has the releases that one token may read.
 """
 
 import hashlib

@@ -66,6 +66,7 @@ def not_found(request: HttpRequest, rest: str) -> HttpResponseBase:
 def _handle(
     request: HttpRequest, candidate_names: list[list[str]], build_response: Callable[..., HttpResponse]
 ) -> HttpResponseBase:
+    """Answer with the first list of `candidate_names` under which the token finds settings."""
     if request.method not in ("GET", "HEAD"):
         return _error_response(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
     try:
@@ -124,6 +125,7 @@ def _flatten(value: Any, path: str) -> Iterator[tuple[str, Any]]:
 
 
 def _format_step(name: str, *, first: bool) -> str:
+    """Return a name as one more step of a property's path: after a dot, or in brackets if it has other characters."""
     if name.startswith("["):
         return name
     is_simple = all(char.isalnum() or char in "-_" for char in name)

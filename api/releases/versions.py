@@ -143,6 +143,7 @@ def _serialize(version: SignedVersion, flows: list[data_flows.Flow]) -> LiveVers
 def _serialize_flow(flow: data_flows.Flow) -> DataFlow:
     source, targets = flow.source, flow.targets
     direction = {"call": "both_ways", "message": "to_targets", "undirected": "not_stated"}[flow.direction]
+    # The API's `source` is the consumer, even if the data comes from the provider.
     if flow.is_from_provider:
         source, targets, direction = targets[0], [source], "to_source"
     return DataFlow.from_attributes(

@@ -1,5 +1,8 @@
 """Live settings for Envoy, over xDS with REST: clusters and routes for the systems that a system calls. Records which
 versions Envoy accepts.
+
+A node is one Envoy. Over REST, it may refuse a version without saying so, and just ask again with its old one. So a
+version that was sent several times without being accepted counts as refused.
 """
 
 import hashlib
@@ -29,10 +32,13 @@ KEPT_PREVIOUS_MESSAGE = "Envoy keeps its previous configuration. See Envoy's log
 @dataclass(frozen=True, slots=True)
 class DiscoveryRequest:
     version: str
+    """The version that Envoy uses now."""
     node: str
     agent: str
     names: tuple[str, ...]
+    """The requested resources. Empty for all."""
     refusal: str
+    """Why Envoy refused the last response, if it says so."""
     authorities: str
     """The file with the CA certificates by which this Envoy verifies providers. Empty for the default file."""
 
@@ -150,6 +156,8 @@ def _record_node(grant: Grant, kind: str, discovery: DiscoveryRequest, version: 
     if discovery.version == version and not refusal:
         xds_sent.forget(subscription)
     elif not refusal:
+        # This counts the response that is about to be sent. It returns true once Envoy has had this version so often
+        # that it must have refused it. Until then, there is nothing to report.
         if not xds_sent.record_sending(subscription, version):
             return
         refusal = KEPT_PREVIOUS_MESSAGE
