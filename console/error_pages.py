@@ -135,6 +135,7 @@ def is_database_unavailable(error: BaseException | None) -> bool:
     if not isinstance(error, OperationalError | InterfaceError):
         return False
     state = getattr(error.__cause__, "sqlstate", None)
+    # In PostgreSQL, 08 is a failed connection, and 57P a server that is stopping or starting.
     return state is None or state.startswith(("08", "57P"))
 
 

@@ -38,6 +38,7 @@ FACTS = ("role", "environment", "system", "holder", "delegate", "reason", "overr
 """What else is worth a line, if an event has it."""
 DIGESTS = ("etag", "content_hash")
 LEAD = " (lead)"
+"""Follows a name in a logged list of memberships, if that membership is a lead's."""
 
 
 @dataclass(frozen=True, slots=True)

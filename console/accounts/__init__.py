@@ -1,1 +1,1 @@
-"""Sign-in and the user's own account."""
+"""Sign-in, the user's own account, and the pages on which administrators manage people."""

@@ -86,6 +86,7 @@ def rotate(request: PageRequest, key: int) -> HttpResponse:
     old_token = _find_token(key, by)
     if hours not in OVERLAPS:
         raise DomainError("The token was not rotated.", "Choose when the old token stops working.")
+    # `is_resent` also remembers this form, so that a reload of the answer is recognized.
     if resent_forms.is_resent(request) and old_token.rotated_at:
         messages.info(request, resent_forms.NOTICE)
         return redirect("account")

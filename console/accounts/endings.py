@@ -29,6 +29,8 @@ REASON = "An administrator ended it on its person's page."
 
 @dataclass(frozen=True, slots=True)
 class Ending:
+    """How one kind of holding is ended: the button's `verb`, the word for its `outcome`, and the service."""
+
     verb: str
     outcome: str
     carry_out: Callable[..., object]

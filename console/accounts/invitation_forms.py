@@ -1,4 +1,7 @@
-"""The form that invites several people. It gets a row for each pasted address."""
+"""The form that invites several people. It gets a row for each pasted address.
+
+An addressee is what was pasted about one person. A holder is an existing account with the same address.
+"""
 
 import hashlib
 import re
@@ -66,7 +69,10 @@ class InviteeForm(forms.Form):
 
     @property
     def has_unannounced_teams(self) -> bool:
-        """A name may be misspelt, so no team is added before the page has said so."""
+        """Whether the row would add teams that the sent page didn't name as new.
+
+        A name may be misspelt, so no team is added before the page has said so.
+        """
         return self.new_team_names not in ("", self.data.get(self.add_prefix("announced_teams")))
 
     def clean(self) -> None:

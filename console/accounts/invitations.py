@@ -27,6 +27,7 @@ def invite(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     permissions.require_people_manager(by)
     form = InvitationForm(request.POST if request.method == "POST" else None)
+    # A row is only valid once the page has shown it, so the first POST only shows the rows.
     if form.is_valid() and form.rows and all(row.is_valid() for row in form.rows):
         rows = [row for row in form.rows if row.chosen_action != SKIP]
         if not rows:

@@ -1,4 +1,7 @@
-"""Talks to the OpenID Connect provider through django-allauth. Imported on first use, to keep start-up short."""
+"""Talks to the OpenID Connect provider through django-allauth. Imported on first use, to keep start-up short.
+
+An intent says why the user goes to the provider. It is stored in the session, and comes back as the state's "data".
+"""
 
 import logging
 import re
@@ -59,14 +62,20 @@ class Adapter(OpenIDConnectOAuth2Adapter):  # type: ignore[misc]
 
     @property
     def basic_auth(self) -> bool:
-        """Without a list of methods, the standard says `client_secret_basic`."""
+        """Whether the client's secret is sent as Basic credentials.
+
+        Without a list of methods, the standard says `client_secret_basic`.
+        """
         if settings.OIDC_CLIENT_AUTH:
             return bool(settings.OIDC_CLIENT_AUTH == "client_secret_basic")
         methods = self.openid_config.get("token_endpoint_auth_methods_supported") or []
         return bool(settings.OIDC_CLIENT_SECRET) and "client_secret_post" not in methods
 
     def get_access_token_data(self, request: PageRequest, app: Any, client: Any, **options: Any) -> Any:
-        """RFC 6749 has Basic credentials form-encoded, which allauth leaves out, and not every provider decodes."""
+        """Fetch the tokens. If encoding matters, try encoded credentials first, and then plain ones.
+
+        RFC 6749 has Basic credentials form-encoded, which allauth leaves out, and not every provider decodes.
+        """
         client_id, secret = client.consumer_key, client.consumer_secret
         if client.basic_auth and (":" in client_id or CHANGED_BY_DECODING.search(client_id + secret)):
             client.consumer_key, client.consumer_secret = quote_plus(client_id), quote_plus(secret)

@@ -37,6 +37,7 @@ class Group:
     kind: holdings.Kind
     rows: dict[int, holdings.Holding]
     ending: Ending | None
+    """What its buttons do. None if the reader may not end these."""
 
 
 def show(request: PageRequest, key: int) -> HttpResponse:
@@ -103,6 +104,7 @@ def _list_waiting_reviews(person: Person) -> list[tuple[Review, bool]]:
 
 
 def _load_groups(person: Person, administrator: Person | None, kinds: Iterable[holdings.Kind]) -> dict[str, Group]:
+    """Return the person's holdings of these kinds. `administrator` is the reader, or None if they may only read."""
     groups = {}
     for kind in kinds:
         rows = shorten(kind.select_for(person), MAX_ROWS, "entries")
@@ -133,6 +135,7 @@ def _describe_warnings(person: Person) -> dict[str, Any]:
     led = person.memberships.filter(is_lead=True).annotate(has_other_lead=Exists(other_leads.exclude(person=person)))
     return {
         "led": led.select_related("team").order_by("has_other_lead", "team__name"),
+        # The roles that no other active person has.
         "last_in": person.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
         "has_late_mail": delivery_problems.has_late_mail(person),
         "refused_mail": delivery_problems.find_refused_mail(person),

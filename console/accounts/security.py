@@ -158,6 +158,10 @@ def _handle_with_proof(
     form_class: type[forms.Form] = ConfirmForm,
     context: Callable[[], FormData] = dict,
 ) -> HttpResponse:
+    """Handle a form that is only submitted after the user has proved again who they are.
+
+    They enter their password or, if they have none, authenticate at the identity provider.
+    """
     if resent_forms.is_remembered(request):
         messages.info(request, ALREADY_DONE)
         return redirect("account")

@@ -127,6 +127,7 @@ def _finish(request: PageRequest, person: Person, method: str, next_page: str) -
 
 
 def _continue_at(step: str, request: PageRequest, person: Person, method: str, next_page: str) -> HttpResponse:
+    """Remember for a few minutes who is signing in, without signing them in, and lead to the page `step`."""
     request.session.flush()
     request.session[PENDING] = {
         "step": step,

@@ -1,4 +1,8 @@
-"""Sends users to the identity provider and receives them back: to sign in, to connect an account, or to sign."""
+"""Sends users to the identity provider and receives them back: to sign in, to connect an account, or to sign.
+
+An intent says why the user left, and comes back with them. It has "invitation", "connect", a "form" to confirm, or only
+"next" for a sign-in. With `fresh`, the provider is asked to authenticate them again.
+"""
 
 import json
 from dataclasses import dataclass

@@ -1,4 +1,8 @@
-"""Where personal data goes, who approved it, and when that was last checked."""
+"""Where personal data goes, who approved it, and when that was last checked.
+
+A flow is a contract or an event with its systems. An approval is one version with its flows and signatures. The
+classification "" stands for unclassified.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace

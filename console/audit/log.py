@@ -20,6 +20,7 @@ MAX_VERIFIED = 200_000
 def audit_log(request: PageRequest) -> HttpResponse:
     permissions.require_log_reader(get_user(request))
     filters = log_filters.parse(request.GET)
+    # Otherwise, the saves of a draft are folded together.
     is_unfolded = "each" in request.GET or bool(filters["request"])
     matching_events = log_filters.select_events(filters)
     cursor = request.GET.get("cursor", "").replace("\x00", "")

@@ -1,1 +1,1 @@
-"""Pages for reading, writing, importing and comparing design records."""
+"""Pages for creating, listing, comparing and retiring integrations, and for their drafts."""

@@ -45,7 +45,10 @@ def build_list_context(revision: Revision) -> dict[str, Any]:
 
 
 def _list_notes(description: Description, revision: Revision) -> list[str]:
-    """Schemas are compared now, because people can edit them after the import."""
+    """Return the import's notes, after those on schemas that differ from the record.
+
+    Schemas are compared now, because people can edit them after the import.
+    """
     differing = verdicts.list_changed_schemas(documents.parse_stored(description.document), revision.record)
     return [*(f"{verdicts.describe_difference(pointer)}." for pointer in differing), *description.notes]
 

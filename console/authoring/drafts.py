@@ -15,7 +15,10 @@ INCOMPLETE = "The form was incomplete and was not saved. Reload the page, and tr
 
 
 def load_draft(request: PageRequest, slug: str) -> tuple[Integration, Revision | None]:
-    """Return the integration and the draft that this user may edit, or None if there is none."""
+    """Return the integration and the draft that this user may edit, or None if there is none.
+
+    If the newest version is approved, that one is returned, and saving it starts a draft.
+    """
     integration = subject.find(slug)
     draft = integration.current
     if draft is None or not permissions.may_edit(get_user(request), integration):

@@ -1,4 +1,7 @@
-"""Putting a draft aside, and taking it up again."""
+"""Putting a draft aside, and taking it up again.
+
+In a conflict, "mine" is the draft's value and "theirs" the signed one. A loss is a value that the merge drops.
+"""
 
 from functools import partial
 

@@ -63,6 +63,7 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _describe_open_version(integration: Integration) -> dict[str, Any]:
+    """Return the draft or the version in review for the top of the page, or {} if there is neither."""
     current = integration.current
     assert current is not None
     if current.state == Revision.State.DRAFT:

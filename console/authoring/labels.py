@@ -47,6 +47,8 @@ ACTIONS = {action.name: action for action in (TAG, UNTAG, SET_OWNER, MARK)}
 
 
 class SelectionForm(ActionForm):
+    """The list's `query` with the `chosen` slugs or `all` its results, or the `keys` that this page has listed."""
+
     query = TextField()
     keys = TextField()
     all = FlagField()

@@ -45,6 +45,7 @@ class DeprecationForm(forms.Form):
 
 class RetirementForm(ReasonForm):
     seen = TextField()
+    """The hash of the endings that the page listed: the work that retiring ends."""
 
 
 class ConfirmationForm(ActionForm):

@@ -1,4 +1,7 @@
-"""Settings of lists: saved views, the default view, and the columns."""
+"""Settings of lists: saved views, the default view, and the columns.
+
+`page` is the name of a list, such as "integrations". A view is here a saved query of it.
+"""
 
 from django import forms
 from django.contrib import messages

@@ -1,4 +1,8 @@
-"""Creating a new integration."""
+"""Creating a new integration.
+
+The field `start` holds the kind to start from. With a file, this page creates nothing, and passes what was typed on to
+the preview of the import.
+"""
 
 import uuid
 from http import HTTPStatus
@@ -41,6 +45,7 @@ COMMON_KINDS = ("rest", "events", "grpc", "files")
 KINDS = {template.name: template.title for template in skeletons.TEMPLATES}
 KINDS |= {"blank": "Blank", "copy": "A copy of another integration"}
 FOLDED = ("name", "slug", "contract", "project")
+"""The fields that are hidden until the user unfolds them."""
 NEEDED_TO_SERVE = ("address", "criticality")
 """Someone who works alone signs at once, and so is asked for these. For others they are folded."""
 KINDS_WITH_MIDDLEWARE = ("files", "other", "two-way")
@@ -114,6 +119,7 @@ def new(request: PageRequest) -> HttpResponse:
     form = NewIntegrationForm(request.POST)
     form.full_clean()
     try:
+        # Spreadsheets and several documents have previews of their own. Each `receive` returns None for other files.
         if sheet_preview := sheets.receive(request, form.cleaned_data):
             return sheet_preview
         if table := many_documents.receive(request, form.cleaned_data):
@@ -176,7 +182,10 @@ def _preview_file(request: PageRequest, typed: FormData, upload: Upload) -> Http
 
 
 def _rehearse(typed: FormData, upload: Upload, by: Person) -> dict[str, str]:
-    """Refuse what would be refused without the file, and save nothing. Return the name and the systems' owners."""
+    """Create the integration as if there were no file, and roll that back, so that the same mistakes are refused.
+
+    Return the name and the systems' owners, as answers for the preview.
+    """
     has_name = bool(typed["name"] or (typed["consumer"] and typed["provider"]))
     has_events = upload.format in matching.TWO_SIDED_FORMATS and not typed["address"]
     kind_of_calls = "grpc" if upload.format == "proto" else "rest"
@@ -229,6 +238,7 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
 
 
 def _collect_ticked(request: PageRequest, provider_name: str) -> KnownParts | None:
+    """Return the ticked operations and events as the provider's other records describe them, or None."""
     ticked = TicksForm.read(request)
     if not any(ticked.values()):
         return None

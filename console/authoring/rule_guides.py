@@ -34,6 +34,7 @@ class Guide:
     rule: Rule
     reason: str
     requirement: str
+    """What stands in place of the examples, if the rule has none."""
     examples: tuple[Example, ...]
     fix: str
     places: tuple[str, ...]
@@ -75,6 +76,7 @@ def get_guide(code: str) -> Guide:
 def group_guides() -> dict[str, tuple[Guide, ...]]:
     """Return all rules by topic, in the order of the document."""
     order = list(_map_part_paths())
+    # A rule with several codes is listed once, under its first.
     codes = [code for code, rule in RULES.items() if code not in rule.codes[1:]]
     guides = sorted(
         map(get_guide, codes), key=lambda guide: (not guide.is_across, order.index(guide.rule.part.split(",")[0]))

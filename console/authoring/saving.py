@@ -1,4 +1,7 @@
-"""Saves a whole record to a draft, and merges it with changes that others saved since the form was opened."""
+"""Saves a whole record to a draft, and merges it with changes that others saved since the form was opened.
+
+To seal is here to sign data for a hidden field, so that the browser can't change it.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -14,6 +14,7 @@ from registry.models import Environment, Integration, Override, Release, Review,
 from registry.models.releases.releases import ReleaseQuerySet
 
 MAX_MOMENTS = 25
+"""A page has the entries of this many different times."""
 DEFERRED_FIELDS = ("document", "section_hashes", "findings", "justifications", "requirement")
 """Fields of a review that the time line does not need."""
 RETURNED_STATES = (Review.State.WITHDRAWN, Review.State.CHANGES_REQUESTED)

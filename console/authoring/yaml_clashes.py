@@ -12,6 +12,8 @@ from registry.models import Integration
 
 
 class SidesForm(ActionForm):
+    """The chosen side, "mine" or "theirs", for `all` conflicts or for each by its index."""
+
     all = TextField()
 
     def clean(self) -> FormData:

@@ -73,7 +73,11 @@ def list_inherited_urls(system_slug: str, environment: str = "") -> list[Any]:
 
 
 def describe_doubts(system_slug: str, filters: MapFilters) -> dict[str, Any]:
-    """Return the records that may depend on the system, but don't say so in a field."""
+    """Return the records that may depend on the system, but don't say so in a field.
+
+    "stopped" has the integrations in which it runs a saga or a step, or writes a topic. A "sideless" record names it as
+    a party, but names no provider.
+    """
     system = System.objects.filter(slug=system_slug).first()
     files = IndexedContract.objects.not_retired().filter(filters.is_in_environment(), protocol="file", written_by="")
     files = files.filter(Q(consumer_slug=system_slug) | Q(through_slug=system_slug))

@@ -1,4 +1,7 @@
-"""Who uses whom in a version of an integration, and through what."""
+"""Who uses whom in a version of an integration, and through what.
+
+An agreement is one version of an integration, reduced to the names that the map needs.
+"""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -24,6 +27,7 @@ class Dependency:
     event_type: str = ""
     expected_per_minute: int = 0
     is_stated: bool = True
+    """False if the record only implies it, as for a possible reader of a topic."""
 
     @property
     def is_message(self) -> bool:
@@ -42,7 +46,10 @@ class Dependency:
 
 
 def list_dependencies(agreement: Agreement) -> list[Dependency]:
-    """An early draft may have no contracts yet. Its dependencies then follow from the roles of its parties."""
+    """Return the dependencies of the version's contracts, topics, saga and events.
+
+    An early draft may have no contracts yet. Its dependencies then follow from the roles of its parties.
+    """
     dependencies = list(_iter_described(agreement))
     described = set()
     for dependency in dependencies:

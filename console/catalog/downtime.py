@@ -1,4 +1,8 @@
-"""Who is hit if a system is down, and whom to tell."""
+"""Who is hit if a system is down, and whom to tell.
+
+An agreement is one version of an integration, reduced to the names that the map needs. An RTO is the longest time that
+a recovery may take.
+"""
 
 from dataclasses import asdict, dataclass
 from typing import Any
@@ -38,7 +42,9 @@ class Hit:
     system: str
     system_name: str
     steps: int
+    """1 if it needs the failed system itself, 2 with one system in between, and so on."""
     needs: str
+    """The name of the system that it depends on directly."""
     integration: str
     integration_name: str
     criticality: str
@@ -74,6 +80,7 @@ def show(request: PageRequest, slug: str) -> HttpResponse:
         "environments": environments,
         "has_production": any(environment.is_production for environment in environments),
         "hits": hits,
+        # The direct hits come first in `hits`.
         "groups": (("direct", "Directly", direct), ("indirect", "Through others", hits[len(direct) :])),
         "direct_count": len(direct_systems),
         "indirect_count": len({hit.system for hit in hits} - direct_systems),

@@ -1,4 +1,7 @@
-"""The integrations of a system, a team or a part of the map, each with its flows and their state."""
+"""The integrations of a system, a team or a part of the map, each with its flows and their state.
+
+An agreement is one version of an integration, reduced to the names that the map needs.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
@@ -19,6 +22,7 @@ from registry.exporting.maps.graph import max_criticality
 class Row:
     agreement: Agreement
     flows: list[tuple[SafeString, str]]
+    """Each sentence, with where it applies if that isn't everywhere."""
     criticality: str
     state: State
     expected_load: int = 0

@@ -1,4 +1,7 @@
-"""The map of all systems and their integrations, and what depends on a system."""
+"""The map of all systems and their integrations, and what depends on a system.
+
+A place is a box of the map, and a link a line. `view.focus` is the box of the system that the reader asks about.
+"""
 
 from dataclasses import replace
 from typing import Any, get_args
@@ -41,6 +44,7 @@ def show_map(request: PageRequest) -> HttpResponse:
     places = view.graph.places
     links = list(view.graph.links) if is_drawn else shorten(view.graph.links, maps.MAX_LISTED, "lines")
     states = MapStates(view.graph, links, filters.environment)
+    # The panel beside the map asks for one box or line.
     if "selected" in request.GET:
         selection = map_selection.describe(states, request.GET["selected"])
         if selection is None:

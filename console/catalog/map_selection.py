@@ -1,4 +1,7 @@
-"""What the map's panel says about a selected box or line."""
+"""What the map's panel says about a selected box or line.
+
+A place is a box, and a link a line. Its agreements are the versions of integrations that the line stands for.
+"""
 
 from dataclasses import dataclass
 from itertools import chain

@@ -11,7 +11,7 @@ NO_DESIGN = State("unknown", "Without a design")
 
 
 class MapStates:
-    """Only the lines of this map count, also for a box."""
+    """Decides the state of each line (link) and box (place). Only the lines of this map count, also for a box."""
 
     def __init__(self, graph: Graph, links: list[Link], environment: str) -> None:
         self.graph = graph

@@ -17,7 +17,10 @@ MAX_TEAMS = 48
 
 
 def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dict[str, Any]:
-    """Teams with failing systems come first, then the reader's own, and then those on which most depend."""
+    """Return the tiles, and the neighbourhood of the filter's team or the reader's own.
+
+    Teams with failing systems come first, then the reader's own, and then those on which most depend.
+    """
     systems = System.objects.all()
     if filters != MapFilters():
         parties = IndexedParty.objects.filter(revision__in=filters.select_versions().values("pk"))
@@ -28,6 +31,7 @@ def build_context(filters: MapFilters, failing: list[Caller], by: Person) -> dic
     )
     tile_teams = shorten(teams.order_by("-is_failing", "-is_own", "name"), MAX_TEAMS, "teams")
     states = {}
+    # `failing` has the worst first, so a system's worst state is written last.
     for caller in reversed(failing):
         text = caller.reading.label if caller.reading.lacks_credentials else "Calls fail"
         states[caller.failing_system.slug] = State("bad" if caller.reading.is_broken else "warn", text)

@@ -1,4 +1,8 @@
-"""Selects the part of the landscape that fits on the page, lays it out, and finds the systems that are affected."""
+"""Selects the part of the landscape that fits on the page, lays it out, and finds the systems that are affected.
+
+A place is a box, and a link a line. An agreement is one version of an integration, reduced to its names. A reach is a
+place with its distance from the system in focus, in `steps`.
+"""
 
 import logging
 from collections.abc import Sequence
@@ -59,8 +63,10 @@ class MapView:
     """The systems that depend on the one in focus, the nearest first."""
     dependencies: tuple[Reach, ...] = ()
     affected: frozenset[str] = frozenset()
+    """The keys of the places that depend on the system in focus, without what is only planned."""
     is_complete: bool = True
     by_team: bool = False
+    """Whether the boxes are teams, because the systems are too many."""
     planned: tuple[Reach, ...] = ()
     """The further systems that would depend on it if everything planned were live."""
 
@@ -90,7 +96,7 @@ def build_view(filters: MapFilters, system: str) -> MapView:
 
 
 def build_exported_view(filters: MapFilters, system: str) -> MapView:
-    """A file has room for more systems than a screen."""
+    """Like `build_view`, for a download. A file has room for more systems than a screen."""
     if system:
         return _build_view_around(system, filters)
     agreements = rows.list_agreements(filters, MAX_EXPORTED_TEAM_AGREEMENTS if filters.team else MAX_AGREEMENTS)

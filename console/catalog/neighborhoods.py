@@ -1,4 +1,7 @@
-"""The picture and the table of a system, a team or a topic: who uses it, what it uses, and whether that works."""
+"""The picture and the table of a system, a team or a topic: who uses it, what it uses, and whether that works.
+
+An agreement is one version of an integration, reduced to the names that the map needs.
+"""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable
@@ -30,6 +33,7 @@ class Box:
     state: State
     expected_load: int
     is_stated: bool
+    """False if the system only may read a topic."""
 
     @property
     def url(self) -> str:
@@ -52,7 +56,10 @@ class Side:
 
 
 class Neighborhood:
-    """`is_own` says whether a system of a version is in the middle of the picture."""
+    """What is in the middle, with the dependencies that it has `provided` to others or `consumed` from them.
+
+    `is_own` says whether a system of a version is in the middle of the picture.
+    """
 
     def __init__(
         self,
@@ -82,6 +89,7 @@ class Neighborhood:
                     self.consumed.append(dependency)
         self.systems = {slug: System(slug, slug) for slug in slugs}
         self.systems |= {system.slug: system for system in map_rows.list_catalog_systems(slugs)}
+        # Loading the agreements has noted in the request whether some were left out.
         self.is_complete = "integrations" not in shortening.get_omissions().nouns
 
     @cached_property
@@ -174,7 +182,7 @@ def load_for_topic(name: str) -> Neighborhood:
 
 
 def _list_agreements(revisions: QuerySet[Any, Any], filters: MapFilters) -> list[Agreement]:
-    """If there are too many, those that fail are never the ones left out."""
+    """Return the versions to show. If there are too many, those that fail are never the ones left out."""
     versions = filters.select_versions().filter(pk__in=revisions)
     order = ("-is_live", "-is_unsigned", "integration__name", "pk")
     agreements = map_rows.list_first_agreements(versions.order_by(*order), MAX_VERSIONS)

@@ -1,4 +1,8 @@
-"""Whether dependencies work. Only their own contracts count, in the environments that serve their version."""
+"""Whether dependencies work. Only their own contracts count, in the environments that serve their version.
+
+An agreement is one version of an integration, reduced to its names. It is watched if it is live in the chosen
+environment, or else in production. A dependency is punctual if its files have arrived in time.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -104,6 +108,7 @@ class States:
                 is_complete = False
             for reading in readings:
                 if reading.is_known:
+                    # Contracts that share a pair in the telemetry count its calls once.
                     rates[reading.environment_id, reading.pair or (slug, reading.contract)] = reading.calls_per_minute
         load = sum(max(round(rate), 1) for rate in rates.values() if rate)
         if problems := [condition for condition in conditions if condition.is_problem]:
@@ -123,7 +128,10 @@ class States:
     def decide_for_system(
         self, dependencies: Sequence[Dependency], provided: Sequence[Dependency], consumed: Sequence[Dependency]
     ) -> State:
-        """The state has no error rate, because one caller's rate isn't that of all. Its load is what it receives."""
+        """Return the state of a system's box, which says whether calls to it or its own calls fail.
+
+        The state has no error rate, because one caller's rate isn't that of all. Its load is what it receives.
+        """
         state = self.decide(dependencies)
         received = self.decide(provided)
         level, text = state.level, state.text
@@ -187,7 +195,10 @@ def _names(dependency: Dependency, subject: str) -> bool:
 
 
 def _concerns(condition: Condition, dependency: Dependency) -> bool:
-    """A condition about no contract or topic with a line shows on all of them, but not on the steps of a saga."""
+    """Return whether a condition of the integration shows on this dependency.
+
+    A condition about no contract or topic with a line shows on all of them, but not on the steps of a saga.
+    """
     agreement = dependency.agreement
     if condition.environment_id not in (None, *(environment.id for environment in agreement.environments)):
         return False

@@ -62,6 +62,7 @@ def team(request: PageRequest, slug: str) -> HttpResponse:
     memberships = catalog_team.memberships.all() if catalog_team else []
     context = {
         "has_lead": any(membership.is_lead and membership.person.is_active for membership in memberships),
+        # The key True has the rows of production.
         "problem_rows": shorten(board.rows[True], MAX_PROBLEMS, "problems"),
         "slug": slug,
         "team": catalog_team,

@@ -1,4 +1,7 @@
-"""Topics and events, with what all records that name them say."""
+"""Topics and events, with what all records that name them say.
+
+A declaration is what one version of a record says about a topic or an event.
+"""
 
 from functools import partial
 from typing import Any, get_args
@@ -40,6 +43,7 @@ def topics(request: PageRequest) -> HttpResponse:
 def topic(request: PageRequest, name: str) -> HttpResponse:
     """Show who writes and reads a topic, and how each record describes it, with the differences marked."""
     declarations = read.list_declarations(name)
+    # These topics have this one as their dead-letter queue.
     feeds = IndexedTopic.objects.not_retired().filter(dead_letter=name).exclude(name__in=("", name))
     feeding = shorten(feeds.order_by("name").values_list("name", flat=True).distinct(), read.MAX_DECLARATIONS, "topics")
     if not declarations and not feeding:

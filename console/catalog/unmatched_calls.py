@@ -26,6 +26,7 @@ def build_context(system: System) -> dict[str, Any]:
     contracts = IndexedContract.objects.filter(revision__in=parties.values("revision"))
     designed = set(contracts.values_list("revision__integration__slug", "name"))
     contract_counts = Counter(slug for slug, _ in designed)
+    # A call needn't name the contract if its integration has only one.
     designed |= {(slug, "") for slug, count in contract_counts.items() if count == 1}
     slugs = set(integrations.values_list("slug", flat=True))
     unmatched = [row for row in names if (row["integration_name"], row["contract"]) not in designed]

@@ -1,4 +1,8 @@
-"""Asks for the values that drafts can't be submitted without: once for all of them, or for each."""
+"""Asks for the values that drafts can't be submitted without: once for all of them, or for each.
+
+An entry's preview lists what its draft lacks: `blanks` are the subjects without a value, `teamless` the systems without
+a team, and `sideless` the systems of which one has to be chosen as the consumer.
+"""
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass

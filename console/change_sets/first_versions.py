@@ -31,7 +31,10 @@ def render_document(change_set: ChangeSet, slug: str) -> HttpResponse:
 
 
 def _fit_into_form(tag: Tag, prefix: str) -> None:
-    """Several documents share the page, and nothing in them may send the form or lose its ticks."""
+    """Prefix the tag's IDs, disarm its button, and open its link in a new tab.
+
+    Several documents share the page, and nothing in them may send the form or lose its ticks.
+    """
     for name, text in list(tag.attrs.items()):
         if name in _ID_LISTS:
             tag[name] = " ".join(prefix + own_id for own_id in str(text).split())

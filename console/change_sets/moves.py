@@ -20,6 +20,7 @@ from registry.support.errors import DomainError
 from registry.support.validation import truncate
 
 _CHOICE = re.compile(r"\b([0-9]{1,18}):([0-9a-f]{64})\b")
+"""A ticked record: its entry's key, and the digest of the plan that the page showed."""
 
 
 class MoveForm(ReasonForm):
@@ -59,6 +60,7 @@ def _move(request: PageRequest, key: int, action: Action, verb: str) -> HttpResp
     left_behind = []
     if action == Action.ROLL_BACK:
         other_entries = set(reading.list_entries(change_set)) - {move.entry for move in moves}
+        # The records that this rollback can't move, although the environment serves the set's values.
         left_behind = remnants.list_served_entries(other_entries, environment)
     context = {
         "change_set": change_set,

@@ -25,6 +25,7 @@ from registry.models import ChangeSet, ChangeSetEntry, Environment, Person, Revi
 from registry.support.errors import DomainError
 
 _CHOICE = re.compile(rf"\b([0-9]{{1,18}}):({'|'.join(Role.values)}):([0-9a-f]{{64}}):([0-9a-f]*):?([0-9a-f]*)")
+"""A ticked record: its entry's key, the role, and the hashes of its text, its forecast and the signed statement."""
 
 
 class SignaturesForm(ActionForm):
@@ -120,6 +121,7 @@ def _describe_records(subject: ChangeSet, entries: list[ChangeSetEntry], by: Per
     awaited: Counter[str] = Counter()
     lines: Counter[Any] = Counter()
     to_promote, to_roll_back = set(), set()
+    # By entry: the environments that serve its values in a later version, or in one approved outside the set.
     kept_in: dict[int, list[str]] = {}
     for served in remnants.list_served_entries(entries):
         if served.repeated or reading.describe_departure(served.entry):

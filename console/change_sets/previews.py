@@ -1,4 +1,8 @@
-"""The preview of a change set: one table, in which values are corrected, and from which it is submitted."""
+"""The preview of a change set: one table, in which values are corrected, and from which it is submitted.
+
+A cell is the control for one edit of one record. A ticked record is submitted. One with doubts is undecided, and so
+unticked, until its author ticks it.
+"""
 
 import re
 from collections import Counter
@@ -34,13 +38,16 @@ MAX_CELLS = 15_000
 """A form can have 20,000 fields."""
 MAX_SUGGESTIONS = 500
 _LIKE_SECONDS = re.compile(r"(?!0$)[0-9]{1,2}(?:[.,][0-9]{1,2})?")
+"""A number that is so small that its author may have meant seconds, and not milliseconds."""
 
 
 class PreviewForm(ActionForm):
     title = TextField()
     reason = TextField()
     state = TextField()
+    """Identifies the preview that the page showed."""
     column = TextField()
+    """Pasted lines, which fill the cells."""
     architect = TextField()
     password = TextField()
     chosen = NumberListField()
@@ -50,6 +57,7 @@ class PreviewForm(ActionForm):
 @dataclass(slots=True, kw_only=True)
 class Cell:
     key: previews.Cell
+    """The entry's key, and the position of the edit in it."""
     entry: ChangeSetEntry
     edit: Edit
     old_text: str
@@ -201,7 +209,10 @@ def discard(request: PageRequest, key: int) -> HttpResponse:
 
 
 def _check_new_values(request: PageRequest, change_set: ChangeSet, *, is_asked_for: bool = False) -> bool:
-    """Return whether values were typed that the preview hadn't checked."""
+    """Save the form, and preview any new values. Return whether there were any, so that nothing is sent unseen.
+
+    With `is_asked_for`, the records are checked again even without new values.
+    """
     texts = _save_form(request, change_set)
     answers = {}
     if change_set.submits_drafts:
@@ -235,7 +246,10 @@ def _save_form(request: PageRequest, change_set: ChangeSet) -> dict[previews.Cel
 
 
 def _list_unticked(change_set: ChangeSet, rows: list[Row], typed: dict[str, Any]) -> set[int]:
-    """A record with doubts is only ticked from a page that showed them."""
+    """Return the keys of the entries that won't be submitted.
+
+    A record with doubts is only ticked from a page that showed them.
+    """
     entries = [row.entry for row in rows]
     decided = set(change_set.recipe.get("decided", ()))
     undecided = {entry.pk for entry in entries if entry.doubts and entry.decision_key not in decided}
@@ -250,6 +264,7 @@ def _list_unticked(change_set: ChangeSet, rows: list[Row], typed: dict[str, Any]
 
 
 def _paste(column: str, cells: list[Cell]) -> None:
+    """Write the pasted lines into the cells: one for each, one for all, or a provider and its URL in each line."""
     lines = [line.strip() for line in column.strip().splitlines()]
     if not lines:
         return

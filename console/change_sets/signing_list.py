@@ -64,6 +64,8 @@ class Group:
 
 
 class SigningList:
+    """The records that wait for one signer. Those whose files change are `separate` from the list."""
+
     def __init__(self, waiting: Sequence[WaitingRecord], entries: Sequence[ChangeSetEntry]) -> None:
         self.separate = [record for record in waiting if record.summary.has_files]
         self.records = [record for record in waiting if not record.summary.has_files]
@@ -79,12 +81,14 @@ class SigningList:
         self.common_lines = _take_common(self.groups)
         self.capacities = list(dict.fromkeys(record.capacity for record in self.records))
         self.meanings = list(dict.fromkeys(meaning for record in self.records for meaning in record.meanings))
+        # The records of which this is the last missing signature.
         last_ones = [record for record in self.records if record.is_last]
         self.last_count = len(last_ones)
         self.released_in = list(dict.fromkeys(name for record in last_ones for name in record.released_in))
 
 
 def _describe_whole_lists(record: WaitingRecord) -> list[str]:
+    """Return the changes of lists in full, because a record's short summary leaves out the items that stay."""
     short_lines = set(record.summary.lines)
     return [str(line) for line in Summary.from_json(record.entry.summary).lines if line not in short_lines]
 

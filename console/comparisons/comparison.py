@@ -24,7 +24,10 @@ class Section(NamedTuple):
 
 
 class Comparison:
-    """A page that shows a `verdict` passes it. Otherwise the effects of changed schemas count as consequences."""
+    """The changes from `before` to `after`.
+
+    A page that shows a `verdict` passes it. Otherwise the effects of changed schemas count as consequences.
+    """
 
     def __init__(
         self, before: DesignRecord | None, after: DesignRecord, *, slug: str = "", verdict: Verdict | None = None

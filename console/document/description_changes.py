@@ -25,7 +25,7 @@ class DescriptionChange(NamedTuple):
 
 
 def list_description_changes(base: Revision | None, version: Version, verdict: Verdict) -> list[DescriptionChange]:
-    """A first version lists all of its descriptions."""
+    """Return the descriptions that differ from `base`. A first version lists all of its descriptions."""
     if base and not verdict.changed_descriptions:
         return []
     before = {row.name: row for row in Description.objects.for_revision(base)} if base else {}

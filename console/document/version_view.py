@@ -1,4 +1,8 @@
-"""A stored version as one user sees it. What costs a query is read on first use."""
+"""A stored version as one user sees it. What costs a query is read on first use.
+
+Most properties fill in hooks of `DocumentView`, which the document's templates read. Those named `…_by_block` are keyed
+by the block's address.
+"""
 
 import zlib
 from collections import defaultdict
@@ -131,6 +135,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def folded_contracts(self) -> set[Node]:
+        """The contracts that are drawn closed. In a long record, those are the ones that nothing asks to open."""
         contracts = self.root["contracts"].children
         if len(contracts) <= MAX_OPEN_CONTRACTS or "all" in self.unfolded:
             return set()
@@ -181,6 +186,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def needed_addresses(self) -> set[str]:
+        """The addresses of the values that errors are about."""
         addresses: set[str] = set()
         for finding in self.findings:
             if finding.severity == Severity.ERROR:
@@ -191,6 +197,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def offers(self) -> dict[str, BlockOffer]:
+        """What each block of a draft offers to fill in, such as the usual values."""
         offers = {}
         for block in self.root.walk_blocks() if self.is_editable and self.is_draft else ():
             if offer := find_offer(block, self.integration.slug, self.names):
@@ -199,6 +206,7 @@ class VersionView(DiscussedView):
 
     @cached_property
     def remark_checksums(self) -> dict[str, str]:
+        """A checksum of all that stands beside each block, so that unchanged blocks aren't drawn again."""
         if not self.is_editable:
             return {}
         remarks: dict[str, list[object]] = defaultdict(list)

@@ -38,6 +38,7 @@ class ExcuseForm(forms.Form):
         misses = [run for run in history.runs if run.is_missed]
         coming = timetable.list_runs(history.now, history.now)[:NEXT_RUNS]
         notes = {run.scheduled_at: run.get_outcome_display().lower() for run in misses}
+        # Missed runs come first, and keep their own note.
         notes = notes | {run.scheduled_at: f"due {timetable.format_time(run.due_at)}" for run in coming} | notes
         choices = [(start.isoformat(), f"{timetable.format_time(start)} ({note})") for start, note in notes.items()]
         self.fields["run"] = forms.ChoiceField(required=False, choices=[("", "All runs of the days below"), *choices])
@@ -96,7 +97,10 @@ def _load_history(integration: Integration, environment: Environment, contract: 
 
 
 def _find_period(fields: FormData, timetable: Timetable) -> excuses.Period:
-    """A day's only run is excused with its day, so that it stays excused if its time is changed."""
+    """Return the first and the last time to excuse.
+
+    A day's only run is excused with its day, so that it stays excused if its time is changed.
+    """
     zone = timetable.run_zone
     first_day: date = fields["first_day"]
     if fields["run"]:

@@ -43,7 +43,10 @@ def add_etag[Form: forms.BaseForm](form: Form) -> Form:
 
 
 def find_conflict(form: forms.BaseForm) -> EditConflict | None:
-    """`form` is bound to what was sent, and its initial values are those stored now."""
+    """Return what others have changed since the form was shown, or None.
+
+    `form` is bound to what was sent, and its initial values are those stored now.
+    """
     shown_hashes = (form[ETAG].data or "").split()
     conflict = EditConflict(merged_values={ETAG: form[ETAG].initial})
     for control in form.visible_fields():
@@ -52,6 +55,7 @@ def find_conflict(form: forms.BaseForm) -> EditConflict | None:
         is_secret = control.widget_type == "password"
         if is_secret and typed:
             conflict.secret_labels.append(label)
+        # Nobody else has changed this field, or both have entered the same.
         if _hash(name, stored) in (*shown_hashes, _hash(name, typed)):
             conflict.merged_values[name] = typed
             continue

@@ -24,6 +24,6 @@ def is_remembered(request: PageRequest) -> bool:
 
 
 def _compute_digest(request: PageRequest) -> str:
-    """The session must not hold a fast hash of a password."""
+    """Hash the form without its password. The session must not hold a fast hash of a password."""
     fields = [(name, values) for name, values in request.POST.lists() if name != "password"]
     return hashlib.sha256(ascii((request.path, fields)).encode()).hexdigest()

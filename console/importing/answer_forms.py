@@ -67,6 +67,7 @@ def read_answers(post: QueryDict) -> Answers:
     }
     if "purpose" not in post:
         del values["purpose"]
+    # `spellings` keeps each system's name as it was typed, by its slug.
     values |= {"contract": names.derive_slug(values["contract"]), "spellings": {}}
     for side in ("consumer", "provider", "through"):
         typed = values[side]
@@ -87,6 +88,7 @@ def read_answers(post: QueryDict) -> Answers:
     values["external"] = {name.removeprefix("external:") for name in post if name.startswith("external:")}
     values["from_first_form"] = tuple(post.get("from_first_form", "").split())
     side_for_all = post.get("all")
+    # The side that wins each conflict: "mine" is the draft, and "theirs" the file.
     take: dict[str, Side] = {
         name.removeprefix("take:"): "theirs" if (side_for_all or value) == "theirs" else "mine"
         for name, value in post.items()

@@ -113,7 +113,10 @@ def _fetch(integration: Integration, by: Person, cleaned: FormData) -> FormData:
 
 @contextmanager
 def _naming_files() -> Iterator[None]:
-    """A problem that is about no field is in the files, and only the error's own message names the file."""
+    """Turn a problem in the fetched files into an error of the whole form.
+
+    A problem that is about no field is in the files, and only the error's own message names the file.
+    """
     try:
         yield
     except Invalid as error:

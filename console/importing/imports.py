@@ -1,4 +1,7 @@
-"""Importing a file: upload it, preview the result, then create an integration or update a draft."""
+"""Importing a file: upload it, preview the result, then create an integration or update a draft.
+
+`preview` is the plan of the import. Saving it raises `Unsettled` if its answers have to change first.
+"""
 
 import re
 import uuid
@@ -221,6 +224,7 @@ def _preview_or_save(
     upload = find_upload(request, key)
     if upload is None:
         return render_expired(request, retry_url)
+    # The first preview proposes answers. So does one after the encoding has changed.
     is_first = request.method != "POST"
     if not is_first:
         answers = read_answers(request.POST)
@@ -318,6 +322,7 @@ def _render_preview(request: PageRequest, preview: ImportPlan, draft: Revision |
         "verdict": verdict,
         "label": importers.get_label(preview.parsed.format),
         "understood": summaries.list_imported_sections(preview.parsed, preview.imported),
+        # "left" wasn't imported, and "passed" isn't needed in a design record.
         "left": [reason for reason in reasons if reason.kind == "left"],
         "passed": [reason for reason in reasons if reason.kind == "passed"],
         "guesses": [note for note in preview.parsed.understood if note.kind == "guessed" and not note.target_pointer],

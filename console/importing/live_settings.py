@@ -1,4 +1,8 @@
-"""The values of an imported file that services will follow."""
+"""The values of an imported file that services will follow.
+
+A line of a design document may restrict the values near it, such as to one environment. Those values then need a tick.
+`word_lines` are the numbers of such lines.
+"""
 
 import re
 from collections import defaultdict

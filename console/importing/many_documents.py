@@ -1,4 +1,8 @@
-"""Many design documents become or fill many drafts: one table previews them, and one button imports them."""
+"""Many design documents become or fill many drafts: one table previews them, and one button imports them.
+
+A document's outline is a summary of what was read from it. `typed` has the form's fields, whose names end with the
+number of their row.
+"""
 
 import re
 import time
@@ -65,16 +69,19 @@ class Row:
     path: str
     outline: Outline | None
     created: Integration | None
+    """The integration that the document has created or filled."""
     texts: dict[str, str] = field(default_factory=dict)
     """The name and the two systems."""
     blanks: list[Blank] = field(default_factory=list)
     is_ticked: bool = True
     settings_apply: bool = False
+    """Whether the user has ticked that the settings which the text around them may restrict apply all the same."""
     problems: list[str] = field(default_factory=list)
     proposal: Proposal = field(default_factory=lambda: Proposal((), ""))
     target: str = NEW
     """A draft's slug, or empty while that is a question."""
     has_unseen_match: bool = False
+    """Whether a draft matches now, although the page proposed a new integration."""
     other_targets: list[Target] = field(default_factory=list)
     differences: list[tuple[str, Conflict, bool]] = field(default_factory=list)
     """Each with its key, and whether the document's value is ticked."""
@@ -96,6 +103,7 @@ class Row:
 
     @property
     def is_open(self) -> bool:
+        """Whether the document is read, and still waits to be imported."""
         return bool(self.outline and not self.outline.problem and not self.created)
 
     @property
@@ -251,7 +259,10 @@ def _choose_targets(batch: Batch, rows: list[Row], typed: Mapping[str, str], by:
 
 
 def _compare_with_drafts(batch: Batch, rows: list[Row], typed: Mapping[str, str], by: Person) -> None:
-    """A draft keeps its values without a tick, so nothing is lost if the time doesn't suffice for all rows."""
+    """Fill in where each document differs from the draft that it goes to.
+
+    A draft keeps its values without a tick, so nothing is lost if the time doesn't suffice for all rows.
+    """
     deadline = time.monotonic() + document_batches.MAX_SECONDS / 4
     slugs = {row.path: row.target for row in rows if row.is_ticked and row.target not in ("", NEW)}
     slugs |= {row.path: row.created.slug for row in rows if row.created}
@@ -271,6 +282,7 @@ def _compare_with_drafts(batch: Batch, rows: list[Row], typed: Mapping[str, str]
 
 
 def _read_taken(number: int, typed: Mapping[str, str]) -> list[str]:
+    """Return the keys of the differences in which the document's value is ticked."""
     prefix = f"value-{number}-"
     return [name.removeprefix(prefix) for name in typed if name.startswith(prefix)]
 

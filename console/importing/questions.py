@@ -39,7 +39,10 @@ class TeamQuestion:
 
 
 def arrange(answers: Answers, preview: ImportPlan | None, *, is_new: bool) -> Questions:
-    """Without a `preview`, the file can't be read, and each answer is kept."""
+    """Sort the preview's fields by whether they are still to be answered.
+
+    Without a `preview`, the file can't be read, and each answer is kept.
+    """
     open_names: list[str] = list(preview.asked_roles if preview else matching.ROLES)
     if preview and (preview.parsed.format in matching.TWO_SIDED_FORMATS or answers.described == "consumer"):
         open_names.append("described")

@@ -1,4 +1,7 @@
-"""Importing systems and integrations from a sheet or a Backstage catalog: upload, preview, confirm."""
+"""Importing systems and integrations from a sheet or a Backstage catalog: upload, preview, confirm.
+
+Pages are here design documents that were uploaded together with a sheet. They are imported after it.
+"""
 
 import uuid
 from collections import defaultdict
@@ -47,8 +50,12 @@ MAX_REPEATED = 5
 
 
 class AssignmentForm(ActionForm):
+    """The answers to the plan's questions. `shown` is the digest of the plan that the page showed."""
+
     corrects = FlagField()
+    """Whether untouched drafts of an earlier file are corrected."""
     take_all = FlagField()
+    """Answers all questions about the sheet's words at once, by taking them."""
 
     def clean(self) -> FormData:
         answers = self.collect_prefixed("means:") | {ENCODING: read_encoding(self.data)}
@@ -93,12 +100,12 @@ def receive(request: PageRequest, typed: FormData) -> HttpResponse | None:
 
 
 def _is_chosen_sheet(path: str) -> bool:
-    """A sheet inside a folder of pages is an attachment."""
+    """Return whether a file is a sheet outside any folder. A sheet inside a folder of pages is an attachment."""
     return "/" not in path and path.lower().endswith(SHEETS)
 
 
 def _has_list_of_integrations(files: list[tuple[str, bytes]], by: Person) -> bool:
-    """Any other sheet among documents may be an attachment."""
+    """Return whether the chosen sheets list integrations. Any other sheet among documents may be an attachment."""
     with suppress(Invalid):
         if sheet := join_files([(path, content) for path, content in files if _is_chosen_sheet(path)]):
             return bool(_plan_first(*sheet, by).integrations)
@@ -123,6 +130,7 @@ def _lead_to_preview(request: PageRequest, pages: Upload | None, text: str = "")
     by = get_user(request)
     files = [(path, content) for path, content in read_files(request) if not pages or _is_chosen_sheet(path)]
     filename, content = join_files(files) or (uploads.PASTED, text.encode(errors="replace"))
+    # This only raises if the sheet can't be read.
     _plan_first(filename, content, by)
     upload = uploads.store(content, filename=filename, format=sheet_imports.FORMAT, by=by)
     return redirect(reverse("sheet-import-preview", args=[upload.pk], query={"pages": pages.pk} if pages else {}))

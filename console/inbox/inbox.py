@@ -1,4 +1,7 @@
-"""The inbox: one row for each page on which the user has a task, and news below them."""
+"""The inbox: one row for each page on which the user has a task, and news below them.
+
+A visit records which round of a review the user last opened. A changed visit is one whose review has news since.
+"""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -99,6 +102,7 @@ def _get_reviewed_slug(row: ActionRow) -> str:
 
 
 def _name_rounds(row: ActionRow, review_urls: dict[str, str]) -> ActionRow:
+    """Make a row that leads to a review use that review's address from `review_urls`."""
     review_url = review_urls.get(_get_reviewed_slug(row))
     if review_url is None:
         return row

@@ -41,6 +41,7 @@ def list_other_approvals(news: list[ActionRow]) -> list[Any]:
 
 
 def _drop_mended_reviews(latest_notices: list[Notice]) -> list[Notice]:
+    """Leave out the notices of stuck reviews that can finish again."""
     stuck_notices = [notice for notice in latest_notices if notice.kind == kinds.REVIEW_STUCK.name]
     ids = {notice: notice.get_subject_id(Integration) for notice in stuck_notices}
     stuck_ids = {review.integration_id for review in select_stuck_reviews().filter(integration__in=ids.values())}
@@ -48,6 +49,7 @@ def _drop_mended_reviews(latest_notices: list[Notice]) -> list[Notice]:
 
 
 def describe_changes(visits: Iterable[Any]) -> Iterator[ActionRow]:
+    """Yield a row for each review with news since the user's last visit. `newer` is a version submitted since."""
     for visit in visits:
         news = []
         if visit.newer:

@@ -37,6 +37,7 @@ class Conditions:
 
 def describe(promises: list[Promise], situation: Situation, environment: Environment) -> Conditions:
     problems = [problem for problem in situation.problems if problem.environment_id in (None, environment.pk)]
+    # `fold` joins promises that can share a row.
     all_lines = fold(promises)
     lines = [line for line in all_lines if not line.is_problem or line.is_installation_wide]
     lines.sort(key=lambda line: list(MARKS).index(line.state))
@@ -53,6 +54,7 @@ def describe(promises: list[Promise], situation: Situation, environment: Environ
 
 
 def _is_evidence(promise: Promise) -> bool:
+    """Return whether a promise shows that something of this integration is connected."""
     if promise.is_installation_wide:
         return promise.is_problem
     # The whole installation shares the servers of alerts, so they don't show that this integration is connected.

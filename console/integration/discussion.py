@@ -1,4 +1,7 @@
-"""The comments on a version, in the document's words."""
+"""The comments on a version, in the document's words.
+
+A thread's subject is the value or block that it is about. A suggestion is a value that a comment proposes for it.
+"""
 
 import html
 import re
@@ -184,5 +187,6 @@ def _is_new(comment: Comment, by: Person, since: Visit | None) -> bool:
 
 
 def _may_resolve_all(revision: Revision, by: Person) -> bool:
+    """Return whether the user is an approver who hasn't edited the record since its last approval."""
     contributions = permissions.select_contributions_since_approval(revision.integration).filter(person=by)
     return permissions.may_release(by) and not contributions.exists()

@@ -143,7 +143,10 @@ def _count_failures(reading: Reading | None, record: DesignRecord, *, names_cont
 
 
 def _measure_latency(evidence: Evidence, reading: Reading | None, sla: ServiceLevels) -> Figure:
-    """Only the bounds of a histogram's bucket are known. Show the one that answers for the signed level."""
+    """Return the figure for p99.
+
+    Only the bounds of a histogram's bucket are known. Show the one that answers for the signed level.
+    """
     level_ms = sla.latency_p99_ms
     figure = Figure(name="latency", label="Latency, p99", level=format_ms(level_ms) if level_ms else "")
     calls = None

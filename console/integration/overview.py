@@ -38,6 +38,7 @@ from registry.support.shortening import shorten
 from registry.telemetry.current import Reading
 
 RENEWED_PARTS = ",#answer,#topology:innerHTML,#promise-list,#messages"
+"""The further elements that are replaced when the banner refreshes itself."""
 LATEST_RELEASES = 2
 MAX_OBSERVATIONS = 200
 
@@ -48,6 +49,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         return document.document(request, slug)
     integration = subject.find(slug)
     by = get_user(request)
+    # The banner refreshes itself. Without a period, the request comes from a page that needs nothing else.
     if request.htmx.target == "banner" and "period" not in request.GET:
         requested_slug = request.GET.get("environment")
         chosen = Environment.objects.filter(slug=requested_slug).first() if requested_slug else None
@@ -125,7 +127,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _may_have_traffic(integration: Integration, context: dict[str, Any]) -> bool:
-    """A retired integration's overview says what is still used."""
+    """Return whether the overview has any use to show. A retired integration's overview says what is still used."""
     return bool(integration.reporting or context.get("measured_contracts") or "retirement" in context)
 
 
@@ -139,12 +141,15 @@ def _load_situation(
 
 
 def _count_dead_letters(queues: list[QueueState]) -> dict[str, int]:
-    """The picture draws 0 as healthy, so it gets none for a queue that may hold something."""
+    """Return the number of waiting letters by queue.
+
+    The picture draws 0 as healthy, so it gets none for a queue that may hold something.
+    """
     return {queue.place: queue.waiting.number for queue in queues if queue.waiting or queue.mark == "met"}
 
 
 def _lacks_timeout(record: DesignRecord) -> bool:
-    """Until a timeout is signed, the measured calls propose one."""
+    """Return whether a call has no total timeout. Until a timeout is signed, the measured calls propose one."""
     return any(contract.traits.is_call and not contract.policy.timeouts.total_ms for contract in record.contracts)
 
 
@@ -188,6 +193,7 @@ def _describe_observations(integration: Integration, readings: list[Reading]) ->
     for entry in rows:
         entry.integration = integration
     failing = {(reading.environment_id, reading.contract) for reading in readings if reading.is_failing}
+    # While a contract's calls fail, these entries are only symptoms of that, and no differences.
     symptoms = [entry for entry in rows if entry.kind in SYMPTOMS and (entry.environment_id, entry.subject) in failing]
     differences = [
         entry

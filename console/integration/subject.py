@@ -67,6 +67,7 @@ def find(slug: str) -> Integration:
         .annotate(older_document=Case(When(in_force=F("current"), then=None), default="in_force__document"))
     )
     integration: Integration = get_object_or_404(status.annotate(queryset), slug=slug)
+    # `vars` reads the annotations of the query, which the model's type doesn't have.
     if integration.in_force_id == integration.current_id:
         integration.in_force = integration.current
     elif integration.in_force:

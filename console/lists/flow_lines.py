@@ -17,7 +17,10 @@ MAX_LINES = 3
 
 
 def render_flows(rows: list[list[str]], *, separator: str = " <br>", max_lines: int = MAX_LINES) -> SafeString:
-    """`rows` come from `select_links`."""
+    """Render the rows of `select_links`, each a `Link` between two systems with the section that states it.
+
+    If no section states a flow, the parties' roles stand in.
+    """
     links = [Link(*row) for row in rows]
     sentences = describe_flows(_build_route(link) for link in links if link.section != "parties")
     if not sentences:

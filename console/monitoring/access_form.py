@@ -10,6 +10,7 @@ from registry.models import Alertmanager, Environment, TelemetryServer
 from registry.models.monitoring.telemetry import ConnectedServer
 
 CODE = {"autocomplete": "off", "spellcheck": "false"}
+"""The attributes of a control for technical text."""
 
 
 def build_text_area(label: str, help_text: str) -> forms.CharField:
@@ -34,6 +35,7 @@ class AccessForm(forms.Form):
     GROUPS: tuple[tuple[str, str, tuple[str, ...]], ...] = (
         ("Access", "", ("username", "secret", "removes_secret", "tenant", "tenant_header", "authority")),
     )
+    """The title, the text and the fields of each folded part."""
 
     def __init__(self, server: ConnectedServer | None, posted: QueryDict | None, *, initial: FormData) -> None:
         super().__init__(posted, initial=initial)
@@ -66,5 +68,5 @@ def lock_server[Server: (Alertmanager, TelemetryServer)](
 
 
 def get_secret(cleaned: FormData) -> str | None:
-    """Return None to keep the stored one."""
+    """Return the typed secret, "" to remove the stored one, or None to keep it."""
     return cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)

@@ -57,6 +57,7 @@ def _describe_signed_alerts(integration: Integration, environment: Environment) 
     served, plan = design.as_served_in(environment.slug), states[0].variant.plan
     is_production = environment.slug == design.production
     parties = IndexedParty.objects.live().filter(revision__integration=integration)
+    # The teams that have taken over from the one that the signed alerts name.
     successors = {party.team_slug for party in parties if party.team_in_record == served.team} - {served.team}
     return {
         "version": served.version,

@@ -38,6 +38,7 @@ def build_context(request: PageRequest, integration: Integration) -> dict[str, A
     design = next(designs.iter_subjects(slug), None)
     if design is None or integration.in_force is None:
         return {}
+    # The share of calls that may fail, by environment.
     shares = {
         place.slug: compute_allowed_share(design.as_served_in(place.slug).record.sla) for place in design.environments
     }

@@ -37,7 +37,10 @@ def describe(notice: Notice) -> ActionRow:
 
 
 def _drop_title(text: str, title: str) -> str:
-    """A notice's text stands alone in an e-mail. Below a title such as "Approved: Orders 1.1", it needn't repeat it."""
+    """Return the text without what the title says.
+
+    A notice's text stands alone in an e-mail. Below a title such as "Approved: Orders 1.1", it needn't repeat it.
+    """
     outcome, _, subject = title.partition(": ")
     if not subject:
         return text

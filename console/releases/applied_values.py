@@ -1,4 +1,7 @@
-"""What the SDKs make of served values, where no single setting says it."""
+"""What the SDKs make of served values, where no single setting says it.
+
+Empty models are filled with `model_copy`, which doesn't validate, so that their methods can compute with served values.
+"""
 
 from typing import Any
 

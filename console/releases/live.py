@@ -1,4 +1,8 @@
-"""The live settings of one integration: the values in an environment, how to change them, and what instances report."""
+"""The live settings of one integration: the values in an environment, how to change them, and what instances report.
+
+`served` has the status of each environment, and `selected` that of the one shown. An instance's uptake says whether it
+uses the served settings.
+"""
 
 import json
 from datetime import datetime, timedelta
@@ -99,7 +103,10 @@ def _describe_pending(status: EnvironmentStatus) -> str:
 
 
 def _describe_uptake(status: EnvironmentStatus, release: Release, *, has_differing_urls: bool) -> Headline:
-    """Silent instances aren't counted, because each deployment leaves some behind."""
+    """Say how many instances use the release.
+
+    Silent instances aren't counted, because each deployment leaves some behind.
+    """
     version, counts = release.revision.version, status.uptake.counts
     reporting, current = status.uptake.total - counts.get("silent", 0), counts.get("on", 0)
     if not reporting:
@@ -256,6 +263,9 @@ def _may_release(integration: Integration, by: Person) -> bool:
 
 
 def _list_overrides_to_review(integration: Integration) -> list[Override]:
-    """Leave out environments that are still overridden, where "ended" would mislead: adding values ends an override."""
+    """Return the ended overrides that wait for a review.
+
+    Leave out environments that are still overridden, where "ended" would mislead: adding values ends an override.
+    """
     overrides = Override.objects.filter(integration=integration).select_related("environment")
     return list(overrides.to_review().exclude(environment__in=overrides.running().values("environment")))

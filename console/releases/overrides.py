@@ -1,4 +1,8 @@
-"""Overrides: the forms that start and extend one, and the page on which it is ended and reviewed."""
+"""Overrides: the forms that start and extend one, and the page on which it is ended and reviewed.
+
+`before` is the release that is served now. An extension is a new override, in one chain with those that it continues.
+An emergency is a quick override with one purpose, such as stopping retries.
+"""
 
 import math
 from collections.abc import Callable
@@ -73,6 +77,8 @@ class WaitForm(EmergencyForm):
 
 
 class Words(NamedTuple):
+    """The texts of a quick override: its button, what it will do, and the message afterwards."""
+
     action: str
     effect: str
     done: str | Callable[[form_pages.FormData], str]
@@ -254,7 +260,10 @@ def _handle_emergency(
     build_parts: Callable[[Policy, form_pages.FormData], dict[str, Any]],
     form_class: type[EmergencyForm] = EmergencyForm,
 ) -> HttpResponse:
-    """Override all contracts, or the chosen one, for the default duration."""
+    """Override all contracts, or the chosen one, for the default duration.
+
+    `build_parts` returns the patch for one contract's policy.
+    """
     environment = before.environment
     record = narrow_to_environment(apply_override(before), environment.slug)
     policies = {contract.name: contract.policy for contract in record.contracts if contract.name}

@@ -1,4 +1,8 @@
-"""The form with the values of one policy, which changes and overrides share."""
+"""The form with the values of one policy, which changes and overrides share.
+
+A control is named after its part and field, such as `retry.max_retries`. The hidden field `was:` with that name has the
+text that the page showed.
+"""
 
 from collections.abc import Iterator, Mapping
 from copy import deepcopy
@@ -185,6 +189,7 @@ class PolicyForm:
         return typed if name in self.posted and typed != self.posted.get(f"was:{name}", "") else None
 
     def _narrow(self, contract: Contract) -> Contract:
+        """Return the contract with the policy that applies in the form's environment, and to its operation."""
         contract = contract.model_copy(update={"policy": contract.policy.for_environment(self.environment.slug)})
         for operation_policy in contract.policy.operations:
             if operation_policy.operation == self.operation:

@@ -1,4 +1,7 @@
-"""The releases of an integration: their differences, and promoting, scheduling and rolling back."""
+"""The releases of an integration: their differences, and promoting, scheduling and rolling back.
+
+A form's fields `plan…` hold the digests of the plans that its page showed.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -257,6 +260,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     permissions.require_releaser(by)
     state = load_state(integration)
     current = state.environments[environment.pk]
+    # During a rollout, the target is the version that the other instances still use, so the rollout is stopped.
     rollout = current.rollout if current.revision == target.revision else None
     typed = RollBackForm.read(request)
     if request.method == "POST":
@@ -296,7 +300,10 @@ def warn_without_instances(request: PageRequest, integration: Integration, envir
 
 
 def explain_missing_instances(integration: Integration, environment: Environment) -> str:
-    """In an outage, nobody should rely on settings that no service may read."""
+    """Return a warning if no instance reports, or else "".
+
+    In an outage, nobody should rely on settings that no service may read.
+    """
     reports = InstanceReport.objects.filter(integration=integration, environment=environment)
     if reports.filter(reported_at__gte=timezone.now() - SILENT_AFTER).exists():
         return ""

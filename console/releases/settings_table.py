@@ -1,4 +1,7 @@
-"""Live settings in one group per contract and part, each value with its label."""
+"""Live settings in one group per contract and part, each value with its label.
+
+An applied value sums up what the SDKs make of several settings, such as the waits between retries.
+"""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -27,7 +27,10 @@ class EarlierRound:
 
     @property
     def is_compared(self) -> bool:
-        """An empty comparison would leave nothing to read beside the form for signing."""
+        """Whether the page compares with this round.
+
+        An empty comparison would leave nothing to read beside the form for signing.
+        """
         return self.is_requested and self.has_other_text
 
 
@@ -41,6 +44,7 @@ def choose_earlier_round(
     earlier_rounds = {
         str(other.round): other
         for other in rounds
+        # Revisions with the same `work_number` are one piece of work, which may have been put aside in between.
         if other.revision.work_number == review.revision.work_number and other.round < review.round
     }
     own_actions = _list_own_actions(list(earlier_rounds.values()), visit, by)

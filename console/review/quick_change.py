@@ -1,4 +1,8 @@
-"""The form that changes a policy for good: it drafts, submits and signs, or adds to the open draft."""
+"""The form that changes a policy for good: it drafts, submits and signs, or adds to the open draft.
+
+The base is the version in force, and `current` the newest one. The form sends the base's ETag as `etag`, and the open
+draft's key and ETag as `draft` and `draft_etag`. With `override`, it starts from that override's values.
+"""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -72,6 +76,7 @@ def _read_params(request: PageRequest) -> dict[str, Any]:
 
 
 def _send(request: PageRequest, slug: str, params: dict[str, Any], action: Action) -> HttpResponse:
+    """Run the action, or show the form if none was sent or the action refuses."""
     integration, form = _load_form(request, slug, params)
     if "etag" not in params:
         return _render_page(request, integration, form)
@@ -187,6 +192,7 @@ def _patch(revision: Revision, form: PolicyForm) -> DesignRecord:
 
 
 def _follow_list(record: DesignRecord, form: PolicyForm) -> Contract | None:
+    """Return the contract with its error table changed to match the list of retried statuses, if that is possible."""
     contract = form.find_contract(record)
     return contract and error_table.follow_list(contract, form.find_retry(contract))
 
@@ -287,6 +293,7 @@ def _describe_scopes(form: PolicyForm) -> dict[str, str]:
     names = dict(Environment.objects.values_list("slug", "name"))
     policy = form.contract.policy
     owners = [(names.get(own.environment or "", own.environment), own) for own in policy.environments]
+    # By control: the environments and operations that have a value of their own.
     keepers: dict[str, list[str | None]] = {}
     for owner, own_policy in [*owners, *((own.operation, own) for own in policy.operations)]:
         for part, values in documents.dump(own_policy).items():

@@ -1,4 +1,8 @@
-"""The page of a review."""
+"""The page of a review.
+
+A seat is here the status of one role. An offer says whether this user may sign for it. Its `parts` are the roles that
+one signature covers, which are two for the lead of a team on both sides.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace

@@ -33,6 +33,7 @@ class Group:
 @dataclass(frozen=True, slots=True)
 class ShownFindings:
     accepted: Group
+    """The warnings with which the author has submitted it."""
     accepted_before: Group
     """The warnings that the compared text had with the same words and the same reason."""
     hints: Group

@@ -1,4 +1,8 @@
-"""Signing for a role: the page shows what is signed and for whom, and asks for the password or a new sign-in."""
+"""Signing for a role: the page shows what is signed and for whom, and asks for the password or a new sign-in.
+
+An offer says whether this user may sign for a role. Its `parts` are the roles that one signature covers, which are two
+for the lead of a team on both sides.
+"""
 
 from typing import Any
 
@@ -36,9 +40,11 @@ class SignatureForm(ActionForm):
 
     review = TextField()
     seen = TextField()
+    """The content hash of the text that the page showed. `forecast` and `meaning` are its digest and its statement."""
     forecast = TextField()
     meaning = TextField()
     resolve_own = TextField()
+    """Set if the signer's own open threads are resolved with the signature."""
 
 
 class PasswordForm(ActionForm):
@@ -180,6 +186,7 @@ def _sign(
 
 
 def _describe_approval(last_sign_off: SignOff) -> str:
+    """Return the end of a sentence that says where the approved version is live."""
     held_slugs = [slug for slug, summary in last_sign_off.saw.get("served", {}).items() if summary["is_held"]]
     if not held_slugs:
         promotions = PendingPromotion.objects.filter(revision=last_sign_off.review.revision_id)

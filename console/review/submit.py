@@ -53,6 +53,7 @@ class SubmissionForm(EtagForm):
     dispute = TextField()
     same_meaning = FlagField()
     meaning = TextField()
+    """The statement that the page asked the author to sign. It has nothing to do with `same_meaning`."""
     password = TextField(default=None)
     """None if the form has no such control, because the author signs with single sign-on."""
 
@@ -104,6 +105,7 @@ def _handle(request: PageRequest, slug: str, *, signs: bool) -> HttpResponse:
     except DomainError as error:
         notice = f"Not submitted. {error.message} {error.fix}"
         return _render_submit_page(request, integration, draft, [], notice, status=409)
+    # The first role is the author's.
     other_signers = list_signers(review, review.minimums)[1:]
     names = join_words(dict.fromkeys(person.name for signers in other_signers for person in signers.people))
     message = f"Submitted. These people can sign: {names}." if names else "Submitted."
@@ -175,6 +177,7 @@ def _render_submit_page(
         typed["change_note"] = draft.change_note or ("" if base else "The first version.")
     verdict = verdicts.judge_draft(base, draft)
     author = get_user(request)
+    # This tries out whether the claim that new words mean the same would shorten the review.
     decision = requirements.decide(base, draft, author, same_meaning=True)
     requirement = decision.requirement
     may_claim = requirement.get("claims_same_meaning")

@@ -1,4 +1,8 @@
-"""The document of a review, and what stands above it for one person."""
+"""The document of a review, and what stands above it for one person.
+
+The base is the approved version that the review follows. The document is compared with it, or with an earlier round. An
+address is here a URL that services call.
+"""
 
 from typing import Any
 
@@ -78,7 +82,10 @@ def _compare_with_base(view: DocumentView, review: Review) -> DocumentView:
 def _list_changes_since_round(
     base_view: DocumentView, review: Review, compared_round: Review
 ) -> list[change_list.ListedChange]:
-    """The verdict is about all that a signature covers, so it belongs to the changes since the approved version."""
+    """Return the changes since the compared round, and the older ones since the base.
+
+    The verdict is about all that a signature covers, so it belongs to the changes since the approved version.
+    """
     changes = change_list.list_changes(DocumentView(base_view.record, compared_round.record, slug=base_view.slug))
     base = review.revision.based_on
     if base is None:
@@ -97,7 +104,10 @@ def _list_returned_rounds(earlier_rounds: list[Review], person_id: int) -> list[
 def _list_other_address_changes(
     view: DocumentView, review: Review, rounds: list[Review], compared_round: Review | None
 ) -> list[tuple[str, change_list.ListedChange]]:
-    """A changed address for calls is always listed first, whichever two versions are compared."""
+    """Return the changed addresses that the page's own comparison doesn't show.
+
+    A changed address for calls is always listed first, whichever two versions are compared.
+    """
     base = review.revision.based_on
     if rounds[0] != review:
         label, other = "Submitted later", DocumentView(rounds[0].record, review.record)

@@ -143,7 +143,10 @@ def begin_later(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _read_suggestion(view: VersionView, comment: FormData) -> Any:
-    """The control begins with the current value. Changing it suggests another, and emptying it suggests none."""
+    """Return the suggested value, or `threads.MISSING` if the comment suggests nothing.
+
+    The control begins with the current value. Changing it suggests another, and emptying it suggests to clear it.
+    """
     path, typed = comment["path"], (comment["value"] or "").strip()
     if typed == (comment["current"] or "").strip() and not comment["propose"]:
         return threads.MISSING

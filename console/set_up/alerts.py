@@ -35,7 +35,7 @@ class ServersForm(forms.Form):
     alertmanager = forms.CharField(label="URL of Alertmanager", help_text="Such as http://localhost:9093")
 
     def __init__(self, servers: Servers, posted: Any) -> None:
-        """A connected server is changed on its own page, which also has its credentials."""
+        """Only ask for servers that aren't connected. The others are changed on their own pages."""
         super().__init__(posted)
         for name in ("prometheus", "alertmanager"):
             if getattr(servers, name):

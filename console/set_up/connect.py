@@ -1,4 +1,7 @@
-"""The page that connects a service: a token, the lines to paste, and its first report."""
+"""The page that connects a service: a token, the lines to paste, and its first report.
+
+A subscription is what one consumer group reads. The page is about one of those, or about one contract.
+"""
 
 from datetime import timedelta
 from typing import Any
@@ -45,6 +48,7 @@ class ConnectForm(forms.Form):
         consumers = [party.system for party in record.parties if party.role == "consumer"]
         calls = [contract for contract in record.contracts if contract.traits.is_call]
         self.contracts = calls + [contract for contract in record.contracts if contract.traits.is_messaging]
+        # Here and below, `min` prefers what the address asks for, because False sorts first.
         self.contract = min(self.contracts, key=lambda own: own.name != request.GET.get("contract"), default=Contract())
         self.subscriptions = list_subscriptions(record)
         self.subscription = None

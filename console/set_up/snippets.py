@@ -95,8 +95,10 @@ def list_steps(slug: str, contract: Contract, url: str) -> dict[str, list[Step]]
 
 
 def _refreshes_token(contract: Contract) -> bool:
-    """The template's row for 401 also stands beside an API key, which is no bearer token. And no SDK looks up a
-    response with the status 200 in the error table.
+    """Return whether the design asks to refresh a token and retry.
+
+    The template's row for 401 also stands beside an API key, which is no bearer token. And no SDK looks up a response
+    with the status 200 in the error table.
     """
     rows = [row for row in contract.errors if row.list_error_statuses()]
     is_signed = any(row.action == "refresh_credentials_and_retry_once" for row in rows)

@@ -24,7 +24,10 @@ class Subscription:
 
 
 def list_subscriptions(record: DesignRecord) -> list[Subscription]:
-    """If a topic names no group, each reading system is one."""
+    """Return one subscription for each consumer group and broker.
+
+    If a topic names no group, each reading system is one.
+    """
     ordered_topics = {ordering.topic for ordering in record.ordering if ordering.guarantee == "strict"}
     cloudevent_topics = {event.topic for event in record.events}
     cloudevent_topics -= {event.topic for event in record.events if event.envelope != "cloudevents"}
@@ -35,6 +38,7 @@ def list_subscriptions(record: DesignRecord) -> list[Subscription]:
         readers = sorted(find_readers(record, topic))
         broker = topic.broker or ""
         for group in topic.consumer_groups or readers or ["my-service"]:
+            # Prefer a reader whose slug is part of the group's name.
             system = min(readers, key=lambda reader: reader not in group, default=None)
             subscription = subscriptions.setdefault((group, broker), Subscription(group, broker, system))
             subscription.topics.append(topic.name)

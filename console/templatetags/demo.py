@@ -16,6 +16,8 @@ register = template.Library()
 
 
 class WayIn(NamedTuple):
+    """A way into the demo: a button that signs in as one of its people, and leads to a first task."""
+
     title: str
     task: str
     person: files.DemoPerson

@@ -1,4 +1,7 @@
-"""Names for the slugs in sentences about other integrations. The stored sentences keep the slugs, for programs."""
+"""Names for the slugs in sentences about other integrations. The stored sentences keep the slugs, for programs.
+
+Filters wrap the slugs in `<data-name>`, and the block `with_names` around them replaces all of those at once.
+"""
 
 import re
 from collections.abc import Sequence

@@ -1,4 +1,7 @@
-"""What the forms for signing need to know about the signer."""
+"""What the forms for signing need to know about the signer.
+
+A signer's own points are the open threads that they began.
+"""
 
 from collections.abc import Iterable
 

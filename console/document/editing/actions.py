@@ -1,4 +1,8 @@
-"""What the document's buttons do. Each acts on the place that its edit names."""
+"""What the document's buttons do. Each acts on the place that its edit names.
+
+`work.root` is the draft as a tree of nodes, and `items` the node of a list. `work.outcome` collects the answer for the
+page. `work.require_seen` refuses if a colleague has changed a node since the page was drawn.
+"""
 
 from collections.abc import Callable
 
@@ -38,7 +42,7 @@ from registry.telemetry.timeout_proposals import list_affected
 
 
 def add_item(work: Workspace) -> None:
-    """A block comes from the line that was typed for it. Any other item begins empty."""
+    """Append to a list. A block comes from the line that was typed for it. Any other item begins empty."""
     items = work.require_node(work.edit.place)
     if items.spec.kind != "items" or table_layouts.is_table(items):
         raise Conflict("Nothing can be added here.", "Edit the block instead.")
@@ -207,7 +211,10 @@ def repair(work: Workspace) -> None:
 
 
 def take_proposal(work: Workspace) -> None:
-    """The button sends the value that it showed, because traffic may propose another by now."""
+    """Fill a blank with the value that measured calls propose.
+
+    The button sends the value that it showed, because traffic may propose another by now.
+    """
     node = work.require_node(work.edit.place)
     if not node.is_typed or node.stored is not None:
         raise Conflict("This value is no longer blank.", "Read it, and change it if you want.")
@@ -227,7 +234,10 @@ def _require_no_lost_calls(work: Workspace, node: Node) -> None:
 
 
 def tick_alerts(work: Workspace) -> None:
-    """The first line is the checksum of the list that the form showed. Each further line is a ticked alert."""
+    """Set the alerts that a route gets.
+
+    The first line is the checksum of the list that the form showed. Each further line is a ticked alert.
+    """
     row = work.require_node(work.edit.place)
     if not isinstance(row.stored, AlertRoute):
         raise Conflict("This is not an alert route.", "")
@@ -260,6 +270,7 @@ BEFORE_TEXTS: dict[str, Callable[[Workspace], None]] = {
     "external": add_to_catalog,
     "revive": history_actions.revive,
 }
+"""The actions by their verb. These run before the edit's typed texts are written, and `AFTER_TEXTS` after that."""
 AFTER_TEXTS: dict[str, Callable[[Workspace], None]] = {
     "add": add_item,
     "up": move_item,

@@ -31,6 +31,7 @@ def add_items(record: DesignRecord, items: Node, text: str, slug: str) -> tuple[
             )
     if not lines:
         raise UnreadableText(f"{block.prompt}.")
+    # This only raises if the list would get too long.
     addresses.parse_at(items.address, [{}] * (len(items.stored) + len(lines)))
     parts = list(items.stored)
     for line in lines:

@@ -46,11 +46,15 @@ def apply_edit(view: VersionView, edit: Edit) -> tuple[VersionView, Outcome]:
         return view, _refuse(edit, typed_values.describe_error(error))
     except DomainError as error:
         return view, _refuse(edit, discussion.describe_error(error, "record").strip())
+    # `change` isn't called for an edit that was applied before. `entry` then has the stored answer.
     return page.continue_with(view, revision), outcome or _repeat_outcome(entry, edit)
 
 
 def _repeat_outcome(entry: DraftEdit, edit: Edit) -> Outcome:
-    """Keys are masked in the stored answer, so the texts that it hands back come from the edit that was sent again."""
+    """Return the stored outcome of an edit that was sent twice.
+
+    Secrets are masked in the stored answer, so the texts that it hands back come from the edit that was sent again.
+    """
     outcome = Outcome.model_validate_json(entry.answer)
     typed_texts = {typed.place: typed.text for typed in edit.texts}
     for unsaved in outcome.unsaved:

@@ -19,6 +19,7 @@ def add_paragraph(work: Workspace) -> None:
 
 
 def insert_usual(work: Workspace) -> None:
+    """Fill a block with the usual values. The edit's text is the checksum of the offer that was shown."""
     block = work.require_node(work.edit.place)
     offer = offers.find_offer(block, work.revision.integration.slug, work.names)
     if offer is None or not offer.offer.content or offer.checksum != work.edit.text:

@@ -1,4 +1,8 @@
-"""Says what the columns of a pasted table can hold in each table of the record."""
+"""Says what the columns of a pasted table can hold in each table of the record.
+
+A role is what a pasted column means, usually a field's name, and a target has the roles that a table offers. The list
+`columns` is the layout of a file, whose fields have positions if they have a fixed width.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -43,6 +47,7 @@ def _recognize_without_positions(headings: Row, rows_below: Sequence[Row]) -> li
 
 
 def _are_headings(spec: Spec, cells: Row) -> bool:
+    """Return whether the cells name two roles or more, and at least half of the filled ones are recognized."""
     roles = _recognize(spec, cells, ())
     return len(set(roles) - {""}) >= 2 and 2 * count_filled(roles) >= count_filled(cells)
 

@@ -37,7 +37,9 @@ class Header:
     """The header row of a pasted table."""
 
     place: str
+    """The name of the template's table for this list, or "" if it has none."""
     words: tuple[str, ...]
+    """The headings in the template's spelling."""
     columns: tuple[Column, ...]
 
     def split_row(self, cells: Sequence[str]) -> list[tuple[str, ...]]:

@@ -1,4 +1,7 @@
-"""Says in a few words what an edit of a draft was about."""
+"""Says in a few words what an edit of a draft was about.
+
+A change has a `place`, and what was there `before` and `after` it. None means that it didn't exist.
+"""
 
 from collections.abc import Iterable
 

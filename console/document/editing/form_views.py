@@ -51,6 +51,7 @@ def save_block(request: PageRequest, slug: str) -> HttpResponse:
     if is_complete and outcome.focus:
         block_place = outcome.focus
     view.form = BlockForm.open(view.version.revision, block_place, view.names)
+    # Stray texts are unsaved ones that no control of the form shows.
     stray_texts = outcome.unsaved
     if view.form:
         view.form.show_outcome(outcome)

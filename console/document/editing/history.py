@@ -1,4 +1,7 @@
-"""The history of a draft: who changed what and when, and the way back."""
+"""The history of a draft: who changed what and when, and the way back.
+
+A flat draft has its values by their places, so that single changes can be taken back.
+"""
 
 from dataclasses import dataclass
 from datetime import timedelta
@@ -141,7 +144,10 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _list_changes_of_block(place: str, flat: FlatDraft, earlier: FlatDraft) -> list[Change]:
-    """An item that was added or deleted since goes or returns whole. So does the deleted contract around a block."""
+    """Return the changes since `earlier` that belong to the block at `place`.
+
+    An item that was added or deleted since goes or returns whole. So does the deleted contract around a block.
+    """
     changes = flat.list_changes_since(earlier)
     for change in sorted(changes, key=lambda change: len(change["place"])):
         is_deleted = change["after"] is None and is_within(place, change["place"])

@@ -31,6 +31,7 @@ def revive(work: Workspace) -> None:
 
 
 def _report(work: Workspace, reversal: undoing.Reversal, participle: str) -> None:
+    """Apply an undo or a redo, and say what it did. Its `obstacle` is who has changed the value since."""
     if work.edit.texts:
         raise Conflict(f"Nothing was {participle}.", "Save or discard what you typed first.")
     if not reversal.changes:

@@ -1,6 +1,9 @@
 """Pastes a layout into the columns of a file.
 
 With positions, each record type replaces the fields in those that it covers. Without, the fields go by their names.
+
+A layout lists the fields of a file, and a record type is a kind of line in it, such as a header. `items` is the node of
+that list, and a `plain` is one pasted field. A pasted table's `roles` say what its columns mean.
 """
 
 from collections import defaultdict
@@ -121,7 +124,7 @@ def _place_by_positions(items: Node, table: Table, own_type: str | None) -> tupl
 
 
 def _list_lacking_fields(items: Node, pasted_rows: Collection[Node], *, is_new_version: bool) -> list[Node]:
-    """A paste that only adds a record type lacks nothing of the others."""
+    """Return the rows that the paste doesn't have. A paste that only adds a record type lacks nothing of the others."""
     pasted_types = {row["record_type"].stored for row in pasted_rows}
     other_rows = [row for row in items if row not in pasted_rows]
     return [row for row in other_rows if is_new_version or row["record_type"].stored in pasted_types]
@@ -151,7 +154,10 @@ def _span(fields: list[Plain]) -> range:
 
 
 def _require_same_record(rows: list[Node], fields: list[Plain], table: Table) -> None:
-    """A trailer that is pasted without its name must not replace the header."""
+    """Refuse fields that begin at position 1 and would replace half of the named fields there, or more.
+
+    A trailer that is pasted without its name must not replace the header.
+    """
     positions = _span(fields)
     names = {row["name"].stored for row in rows if _is_covered(row, positions) and not row.stored.is_filler}
     lost_names = names - {plain["name"] for plain in fields}
@@ -169,7 +175,10 @@ def _require_same_record(rows: list[Node], fields: list[Plain], table: Table) ->
 
 
 def _starts_one_early(rows: list[Node], fields: list[Plain]) -> bool:
-    """Only the first part of a sheet shows that it counts from 0."""
+    """Return whether the first pasted field begins in the last position of another.
+
+    Only the first part of a sheet shows that it counts from 0.
+    """
     first = min(fields, key=lambda plain: plain["start"])
     others = [row.stored for row in rows if row.stored.name != first["name"] and row.stored.positions]
     return first["start"] > 1 and any(other.positions[-1] == first["start"] for other in others)

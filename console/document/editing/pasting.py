@@ -1,4 +1,8 @@
-"""Pastes cells from a spreadsheet into the rows of a table, and reports what could not be placed."""
+"""Pastes cells from a spreadsheet into the rows of a table, and reports what could not be placed.
+
+`items` is the node of the list. A pasted table's `roles` say what each column means, usually by a field's name. Its
+`heading_number` is the row of its headings: 0 if it has none, and None if that isn't known. A flag is a yes or a no.
+"""
 
 import itertools
 import re
@@ -98,7 +102,10 @@ def is_over_cells(start: Start, table: Table) -> bool:
 
 
 def _has_unsplit_positions(table: Table, role: str) -> bool:
-    """A table that was copied from a PDF has only single spaces between its cells."""
+    """Return whether a single column seems to be a whole layout, with several numbers in a cell.
+
+    A table that was copied from a PDF has only single spaces between its cells.
+    """
     if table.target is not LAYOUT or role not in ("name", "record_type"):
         return False
     return any(len(re.findall(r"\b\d+\b", cell)) > 1 for [cell] in table.rows)
@@ -167,7 +174,10 @@ def paste(start: Start, pasted: Table, names: Names) -> tuple[list[Node], list[s
 
 
 def list_lacking_rows(items: Node, table: Table, pasted_rows: Sequence[Node]) -> list[Node]:
-    """Cells without headings, or without the names of their rows, are never meant as the whole table."""
+    """Return the list's rows that the paste doesn't have.
+
+    Cells without headings, or without the names of their rows, are never meant as the whole table.
+    """
     key = items.spec.inner.KEY
     if not pasted_rows or not table.heading_number or (key is not None and key not in table.roles):
         return []
@@ -196,6 +206,7 @@ def arrange_rows(items: Node, pasted_rows: Sequence[Node]) -> list[str]:
     if not known_rows or not does_order_matter(items.spec, [row.stored for row in items]):
         items.set_rows([*items, *(row for row in pasted_rows if row not in old_rows)])
         return []
+    # A run is one known row with the new rows below it. It takes the place of one known row.
     runs: list[list[Node]] = [[]]
     for row in pasted_rows:
         if row in old_rows and row is not known_rows[0]:

@@ -47,6 +47,7 @@ class PageState(BaseModel):
 
 
 def redraw(view: VersionView, state: PageState) -> dict[str, Any]:
+    """Return the changed blocks and other parts as HTML, or the whole page if a change shows in other chapters."""
     if state.form and view.is_editable and view.root.find_by_id(state.form):
         _open_form(view, state)
     places = _list_changed_places(view, state.version)
@@ -88,7 +89,7 @@ def _open_form(view: VersionView, state: PageState) -> None:
 
 
 def _list_changed_places(view: VersionView, page_version: str) -> set[str] | None:
-    """Return None if the history doesn't say what has changed."""
+    """Return the places that were edited since the page was drawn, or None if the history doesn't say."""
     revision = view.version.revision
     if page_version == presence.describe_state(view.integration):
         return set()

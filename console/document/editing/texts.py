@@ -1,4 +1,8 @@
-"""Writes typed texts into the values that they were aimed at. A text that can't go there is handed back."""
+"""Writes typed texts into the values that they were aimed at. A text that can't go there is handed back.
+
+A text has `seen`, which is what its control had before. `work.names.write` returns a node's value as a control shows
+it, and `read_text` parses a text into a node, or sets the node's `problem`.
+"""
 
 from collections.abc import Iterable
 
@@ -50,6 +54,7 @@ def _may_add_row(work: Workspace, typed: TypedText) -> bool:
 
 
 def _find_conflict(work: Workspace, node: Node, typed: TypedText) -> UnsavedText | None:
+    """Return the text as a clash if its value was changed elsewhere since the page showed it."""
     saved_text = work.names.write(node)
     if saved_text in (typed.seen, typed.text):
         return None

@@ -1,4 +1,8 @@
-"""The locked draft while one edit is applied to it."""
+"""The locked draft while one edit is applied to it.
+
+A node's `stored` is its value, and a row's `identity` the ID that outlasts renames. A window is the browser tab that
+sent an edit.
+"""
 
 from collections.abc import Iterator
 from typing import Any
@@ -45,7 +49,10 @@ class Workspace:
             self.replace_draft(Draft(record, self.draft.identities.replace(lists)))
 
     def _write_answers(self, nodes: list[Node], record: DesignRecord, lists: dict[str, list[str]]) -> None:
-        """The same edit may have named the row, so an answer gets the pointer that its place has now."""
+        """Store the nodes' new answers, such as "not known", in the record's list `answers`.
+
+        The same edit may have named the row, so an answer gets the pointer that its place has now.
+        """
         items = self.root["answers"]
         new_root = build_tree(record, self.draft.identities.replace(lists))
         old_pointers = {node.pointer for node in nodes}
@@ -56,6 +63,10 @@ class Workspace:
         items.set_rows(rows)
 
     def _collect(self, node: Node, lists: dict[str, list[str]]) -> Any:
+        """Return the node's value with the changes below it, and add the lists whose rows have changed to `lists`.
+
+        A node builds its children on first use, so one that hasn't done so is unchanged.
+        """
         if node.is_value or "children" not in vars(node):
             return node.stored
         if node.spec.kind == "group":
@@ -86,13 +97,16 @@ class Workspace:
 
     @property
     def seen_edits(self) -> int:
-        """The page of an approved version sends 0, for the draft to come. It has seen all that led to that version."""
+        """The number of edits that the page showed.
+
+        The page of an approved version sends 0, for the draft to come. It has seen all that led to that version.
+        """
         if self.revision.may_change:
             return self.edit.seen_edits
         return self.edit.seen_edits or self.revision.edit_count
 
     def require_seen(self, node: Node) -> None:
-        """Nobody deletes or overwrites what a colleague has written since their page was drawn."""
+        """Refuse the edit if another window has changed something inside the node since the page was drawn."""
         later_edits = self.revision.edits.filter(number__gt=self.seen_edits)
         for later_edit in later_edits.select_related("by"):
             if self.is_from_this_window(later_edit):

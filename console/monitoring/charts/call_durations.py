@@ -1,4 +1,8 @@
-"""The picture of how long calls take, with lines for the signed timeout, the new one, and the service's own."""
+"""The picture of how long calls take, with lines for the signed timeout, the new one, and the service's own.
+
+`CountedCalls` are a contract's calls in one environment, in buckets by their duration. Its `mixed` buckets don't tell
+successes from failures. TOTAL, ATTEMPT and READ are the three timeouts of a policy.
+"""
 
 import math
 from dataclasses import dataclass, replace
@@ -58,6 +62,7 @@ class Row:
     slowest: str
     timeout: str
     lost: str
+    """How many of the successful calls the timeout would have ended."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -159,6 +164,7 @@ def _choose_columns(used: list[Limits], timeouts_ms: list[int]) -> list[Limits]:
     needed = [index for index, (low, high) in enumerate(columns) if any(low < ms <= high for ms in durations)] or [0]
     first = max(min(needed[0], len(columns) - MIN_COLUMNS), 0)
     columns = columns[first : max(needed[-1] + 2, first + MIN_COLUMNS)]
+    # If the ranges are too many, each `step` of them become one.
     step = math.ceil(len(columns) / MAX_COLUMNS)
     return [(columns[start][0], columns[: start + step][-1][1]) for start in range(0, len(columns), step)]
 
@@ -193,11 +199,15 @@ def _count_within(buckets: Buckets, limits: Limits) -> int:
 
 
 def _build_lines(columns: list[Limits], timeouts: list[tuple[int, str, str]]) -> list[Line]:
-    """A label points to the middle. The outer lines are the taller ones, so that no line crosses a label."""
+    """Return a vertical line for each timeout.
+
+    A label points to the middle. The outer lines are the taller ones, so that no line crosses a label.
+    """
     lines = []
     for timeout_ms, kind, label in timeouts:
         index = next(index for index, (_, high) in enumerate(columns) if timeout_ms <= high)
         low, high = columns[index]
+        # The position within the column, from 0 to 1. The last column has no upper limit.
         inside = 1 - low / timeout_ms if high == math.inf else (timeout_ms - low) / (high - low)
         lines.append(
             Line(kind, f"{label}: {format_ms(timeout_ms)}", round(100 * (index + inside) / len(columns), 2), 0)

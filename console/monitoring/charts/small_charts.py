@@ -1,4 +1,7 @@
-"""Small SVG charts, each with a description of its data for screen readers."""
+"""Small SVG charts, each with a description of its data for screen readers.
+
+A level is what a dead-letter queue held in one hour: the `most` messages, and the age of the `oldest`.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import timedelta
@@ -46,7 +49,7 @@ def draw_ages(levels: Sequence[Level]) -> SafeString | str:
 
 
 def draw_trend(trend: Trend, *, with_axes: bool = False) -> SafeString:
-    """Draw two days of a group by hour."""
+    """Draw the dead letters of one cause by hour, for two days."""
     if not any(trend.hours):
         return format_html('<span class="soft">{}</span>', "None in the last two days")
     peak = max(trend.hours)

@@ -1,4 +1,8 @@
-"""What people do with the entries of the lists: adopt, fix or accept them, and decide about names."""
+"""What people do with the entries of the lists: adopt, fix or accept them, and decide about names.
+
+An entry is an `Observation`, such as calls that run without a design. To adopt those is to draft a design for them. A
+name is what the telemetry calls a system.
+"""
 
 from collections import defaultdict
 

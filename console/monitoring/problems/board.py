@@ -1,4 +1,8 @@
-"""One row for each integration that has a problem, for *Problems* and a team's page."""
+"""One row for each integration that has a problem, for *Problems* and a team's page.
+
+A suspect is an integration or a team's queue that may have a problem. The readings of calls and the conditions then
+decide.
+"""
 
 from collections import defaultdict
 from dataclasses import dataclass, field
@@ -35,6 +39,7 @@ class Row:
     integration: Integration | None = None
     environment_names: list[str] = field(default_factory=list)
     further: list[Link] = field(default_factory=list)
+    """The problems other than the worst."""
 
     @property
     def worst(self) -> Condition:
@@ -50,7 +55,10 @@ def _is_alike(problem: Condition, other: Condition) -> bool:
 
 
 class Board:
-    """`rows` and `is_cut` have the key True for production, and False for the other environments."""
+    """`rows` and `is_cut` have the key True for production, and False for the other environments.
+
+    The problems of `team_slugs` come first, and with `only_own` no others are listed.
+    """
 
     def __init__(self, environments: list[Environment], team_slugs: list[str], *, only_own: bool = False) -> None:
         self.environments = {environment.pk: environment for environment in environments}

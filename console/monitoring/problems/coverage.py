@@ -1,4 +1,7 @@
-"""What the list of problems can't know, so that a short list isn't mistaken for good news."""
+"""What the list of problems can't know, so that a short list isn't mistaken for good news.
+
+`source` is the name of the list that is shown. The survey is the run of the rules that compare all integrations.
+"""
 
 from datetime import timedelta
 from typing import Any
@@ -16,7 +19,10 @@ SURVEY_TAKES = timedelta(minutes=3)
 
 
 def describe(source: str, environments: list[Environment], *, by: Person) -> dict[str, Any]:
-    """`environments` come with their telemetry servers, which external people don't see."""
+    """Return what may be missing from this list.
+
+    `environments` come with their telemetry servers, which external people don't see.
+    """
     if source in UNTIDY_LISTS:
         return _describe_survey()
     if by.is_restricted:
@@ -35,7 +41,10 @@ def describe(source: str, environments: list[Environment], *, by: Person) -> dic
 
 
 def _describe_survey() -> dict[str, Any]:
-    """The check for conflicts follows each release within a minute, so it is only named when it is overdue."""
+    """Return the survey, and whether it is overdue.
+
+    The check for conflicts follows each release within a minute, so it is only named when it is overdue.
+    """
     survey = Survey.objects.first()
     if survey is None:
         return {"is_survey_overdue": True}
@@ -46,7 +55,10 @@ def _describe_survey() -> dict[str, Any]:
 
 
 def _is_doubtful(server: TelemetryServer) -> bool:
-    """A Prometheus that never counted calls, but scrapes the registry, is connected for its alerts."""
+    """Return whether the server's calls may be incomplete.
+
+    A Prometheus that never counted calls, but scrapes the registry, is connected for its alerts.
+    """
     if server.state == "empty" and not server.label_filter and not server.pairs.exists():
         return not RuleReading.objects.filter(server=server, scrapes_registry=True).exists()
     return server.state != "working" or bool(server.past)

@@ -1,4 +1,7 @@
-"""An outage as the banner and *Problems* show it, with the possible actions and their effects (ADR 53)."""
+"""An outage as the banner and *Problems* show it, with the possible actions and their effects (ADR 53).
+
+A caller is one contract whose calls fail, with its reading and its served settings.
+"""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -111,6 +114,7 @@ def _build_row(outage: Outage, caller: Caller, *, may_override: bool) -> CallerR
 
 
 def _follows_settings(caller: Caller) -> bool:
+    """Return whether an override can reach the caller, or has already."""
     if not caller.settings or caller.integration.state == Integration.State.RETIRED:
         return False
     return caller.has_sdk or caller.is_forced_open
@@ -143,6 +147,7 @@ def _offer_overrides(caller: Caller) -> Iterator[Action]:
         yield offer("Stop retries", "stop-retries", QUICK_EFFECTS["stop_retries"])
     if _hits_own_limit(caller):
         yield offer("Change the limit", "override-new", "A higher limit lets more calls through.")
+    # More than half of the failed calls were never sent.
     if reading.open_breakers and 2 * reading.rejected > reading.failed:
         yield offer("Close the breaker", "close-breaker", "Lets calls through again.")
     if caller.settings.get("protocol") != "file" or "circuit_breaker" in caller.settings:

@@ -19,7 +19,7 @@ from registry.operations import self_check
 from registry.operations.self_check import State
 
 CHECKS_OF_PROBLEMS = ("pool", "valkey", "worker", "beat", "deliveries", "backup", "backup_client", "host_names")
-"""A page that is being drawn needn't ask whether PostgreSQL answers."""
+"""The checks that *Problems* runs. A page that is being drawn needn't ask whether PostgreSQL answers."""
 MARKS = {State.DOWN: "broken", State.PROBLEM: "attention", State.UNKNOWN: "unknown", State.OK: "met"}
 """The worst first."""
 

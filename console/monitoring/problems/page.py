@@ -1,4 +1,7 @@
-"""Problems: what is broken now, what needs attention, and what there is to tidy up."""
+"""Problems: what is broken now, what needs attention, and what there is to tidy up.
+
+`?source=` names the list to show, and is empty for the tab *Now*. A side is production, or all other environments.
+"""
 
 from typing import Any
 

@@ -1,4 +1,8 @@
-"""Turns the entries of the lists behind *Problems* into rows."""
+"""Turns the entries of the lists behind *Problems* into rows.
+
+An `ActionRow` begins with its urgency, a time with its verb, an icon, a title, a detail, a text, a URL and an action. A
+stored condition's `step` is a label and a path.
+"""
 
 from collections.abc import Iterable, Iterator
 from typing import Any

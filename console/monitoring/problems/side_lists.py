@@ -1,4 +1,7 @@
-"""The lists behind the counts of *Problems*, page by page."""
+"""The lists behind the counts of *Problems*, page by page.
+
+`source` is the name of a list, as in `LABELS`.
+"""
 
 from collections.abc import Callable, Iterable
 from functools import partial

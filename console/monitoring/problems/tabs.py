@@ -1,4 +1,7 @@
-"""The tabs of *Problems*, the lists behind each, and the menu of environments."""
+"""The tabs of *Problems*, the lists behind each, and the menu of environments.
+
+`source` is the name of the list that is shown. A side is production, or all other environments.
+"""
 
 from typing import Any
 

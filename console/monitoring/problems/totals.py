@@ -1,4 +1,7 @@
-"""What *Problems* only counts: what there is to tidy up, and what isn't set up. One query, with capped counts."""
+"""What *Problems* only counts: what there is to tidy up, and what isn't set up. One query, with capped counts.
+
+The constants with SQL are what follows FROM. `shared` has the problems that all records have, such as with alerting.
+"""
 
 from typing import Any
 
