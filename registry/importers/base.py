@@ -38,7 +38,7 @@ class Note:
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """A group of operations or channels that can be selected together and their number, or a heading and its words."""
+    """What can be selected as a whole: operations or channels with their number, or a heading with its word count."""
 
     name: str
     count: int
@@ -76,6 +76,8 @@ class Suggestion:
 
 
 class Setting(NamedTuple):
+    """A line of a design document, with the fields and live values that it states."""
+
     line: int
     values: list[tuple[str, Any]]
     quotation: str
@@ -91,9 +93,11 @@ class SettingBlock(NamedTuple):
     word_lines: tuple[int, ...]
     """The lines of the surrounding text. A setting's own line may be among them."""
     is_policy: bool
+    """Whether the settings belong to a contract's policy."""
 
     @property
     def needs_ticks(self) -> bool:
+        """Whether a person has to accept each setting before it is imported."""
         return bool(self.word_lines)
 
 

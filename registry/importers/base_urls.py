@@ -15,6 +15,8 @@ LEFT_OUT = "-"
 
 @dataclass(frozen=True, slots=True)
 class PlacedUrl:
+    """A base URL of the file, with the environment that it gets."""
+
     key: str
     """What an answer names: the URL, and a number if its contract has it more than once."""
     url: str
@@ -29,12 +31,14 @@ class PlacedUrl:
 
 @dataclass(slots=True)
 class UrlPlacer:
+    """Decides the environments for one update, and collects in `urls` what the preview shows."""
+
     choices: Mapping[str, str]
     """The chosen environments, by key."""
     environments: Collection[str] | None
     """Those of the catalog. None accepts any."""
     urls: dict[tuple[str, bool], PlacedUrl] = field(default_factory=dict)
-    """Contracts that share a server share its answer."""
+    """By key and `is_in_draft`, so contracts that share a server share its answer."""
 
     declined: list[tuple[str | None, str]] = field(default_factory=list)
     """The contract and URL of the draft's blank rows that are now left out."""
@@ -90,6 +94,7 @@ class UrlPlacer:
 
 
 def _propose(row: BaseUrl, earlier: BaseUrl | None, in_draft: Mapping[str, str | None]) -> str:
+    """Return the environment for a row without an answer. `earlier` is the same server in the old file."""
     if earlier is None or _get_url(row) in in_draft:
         return row.environment or ""
     if _get_url(earlier) in in_draft:
@@ -102,7 +107,10 @@ def _propose(row: BaseUrl, earlier: BaseUrl | None, in_draft: Mapping[str, str |
 
 
 def _find_origins(old: Contract, new: Contract) -> dict[int, int]:
-    """A server is recognized by its URL, else by the environment that the file states, else by its host."""
+    """Map the position of each new base URL to that of the same server in the old file.
+
+    A server is recognized by its URL, else by the environment that the file states, else by its host.
+    """
     origins = pair_items(new.base_urls, old.base_urls)
     for position, row in enumerate(new.base_urls):
         free = [origin for origin in range(len(old.base_urls)) if origin not in origins.values()]

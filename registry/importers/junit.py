@@ -24,6 +24,7 @@ _SCRIPT = re.compile(r".+\.[cm]?[jt]s")
 _BLOCK_SEPARATOR = " > "
 """Vitest writes it after each `describe` block in a test's name."""
 ANY_PLACE = ""
+"""The `crashed_place` of a failure that can't be pinned to a part of the run. It encloses every test."""
 Outcome = Literal["passed", "failed", "skipped"]
 
 
@@ -55,6 +56,7 @@ class Case:
         return f"{self.crashed_place} failed as a whole" if self.crashed_place else self.label
 
     def list_enclosing_places(self) -> list[str]:
+        """Return the names that a `crashed_place` may have if its failure concerns this test."""
         packages = [self.class_name[: separator.start()] for separator in re.finditer(r"[.$]", self.class_name)]
         blocks = map(self.name_block, self.name.split(_BLOCK_SEPARATOR)[:-1])
         return [ANY_PLACE, self.suite, self.file, self.class_name, *packages, *blocks]

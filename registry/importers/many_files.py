@@ -32,7 +32,7 @@ _SERVICE = re.compile(r"\bservice\s+\w+\s*\{")
 
 
 def read_folder(folder: Folder, format: str | None = None, options: ImportOptions = ImportOptions()) -> ImportResult:  # noqa: A002, B008
-    """Read the descriptions in a folder, or only `asked.main`. Raises InvalidRecord with file and line."""
+    """Read the descriptions in a folder, or only `options.main`. Raises InvalidRecord with file and line."""
     if folder.main is not None:
         return read_main_file(MainFile(folder, folder.main), format, options)
     kinds = dict(_classify_files(folder))
@@ -100,6 +100,7 @@ def _select_main_files(folder: Folder, kinds: dict[str, int]) -> list[str]:
             "contains no file in a supported format",
             f"Add one of: {', '.join(importer.label for importer in IMPORTERS)}.",
         )
+    # Avro schemas are imported beside an API, and other schemas beside Avro schemas.
     main_kinds = (first, first + 1) if first <= AVRO else (first,)
     paths = sorted(
         (path for path in kinds if kinds[path] in main_kinds), key=lambda path: (kinds[path], path.count("/"))
@@ -219,6 +220,7 @@ def _add_notes(imported: ImportResult, notes: list[Note]) -> ImportResult:
 
 
 def _find_obstacle(document: dict[str, Any]) -> str:
+    """Return why this combination of files can't be one record, or ""."""
     for section in LISTS:
         names = [entry.get("name") for entry in document.get(section, [])]
         if len(names) > MAX_LIST_LENGTH:

@@ -1,4 +1,7 @@
-"""Merges what a file has changed into a record, and finds where people have changed the same thing. No I/O."""
+"""Merges what a file has changed into a record, and finds where people have changed the same thing. No I/O.
+
+`sides` is always a value in the record, in the old file and in the new file, in this order.
+"""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -95,6 +98,8 @@ class Merger:
     def _merge_items(
         self, current: Sequence[Part], old: Sequence[Part], new: Sequence[Part], pointer: str, label: str
     ) -> tuple[Part, ...]:
+        # Three maps of positions: from the record to the old file, from that to the new file, and from the record to
+        # the new file.
         origins, successors = pair_items(current, old), pair_items(old, new)
         positions = _pair_with_new(current, new, origins, successors)
         merged = []
@@ -118,6 +123,7 @@ class Merger:
                 continue
             if deleted is None:
                 merged.append(part)
+            # People have deleted the item. That is only a conflict if the file has changed it since.
             elif Merger()._merge_value([deleted, deleted, part], "", "") != deleted:
                 merged.append(
                     self._settle([None, deleted, part], pointer + steps[position], f"{label} › {part.item_key}")
@@ -125,6 +131,7 @@ class Merger:
         return tuple(filter(None, merged))
 
     def _settle(self, sides: list[Any], pointer: str, label: str) -> Any:
+        """Record a conflict, and return the value that `choose` prefers."""
         conflict = _build_conflict(sides, pointer, label)
         self.conflicts.append(conflict)
         return sides[2] if self.choose(conflict) == "theirs" else sides[0]

@@ -30,6 +30,8 @@ REPLACED = "the value of the description replaces an edit"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Decisions:
+    """What a person has decided about an update. In a conflict, "mine" is the record and "theirs" the file."""
+
     take: Mapping[str, Side] = field(default_factory=dict)
     """By pointer, the side that wins a conflict."""
     removed: Collection[str] = ()

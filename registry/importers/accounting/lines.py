@@ -1,4 +1,7 @@
-"""Looks for each line and cell of a document in the fields, the notes, the template's text and the import's report."""
+"""Looks for each line and cell of a document in the fields, the notes, the template's text and the import's report.
+
+Texts are compared by their key: their letters and digits in lower case, without accents.
+"""
 
 import functools
 import html
@@ -26,6 +29,8 @@ _WORD = re.compile(r"[^\W_]+")
 
 
 class Vocabulary(NamedTuple):
+    """What needs no place in the record: the keys of the template's lines, and the words of labels and values."""
+
     lines: frozenset[str]
     labels: frozenset[str]
     values: frozenset[str]
@@ -34,7 +39,10 @@ class Vocabulary(NamedTuple):
 
 
 class Ledger:
-    """`origins` has the line, field and value of all that was imported. Only values that are in the record count."""
+    """Knows all that an import has kept.
+
+    `origins` has the line, field and value of all that was imported. Only values that are in the record count.
+    """
 
     def __init__(
         self, document: dict[str, Any], title: str, origins: Iterable[tuple[int, str, Any]], report: Iterable[Note]
@@ -56,6 +64,7 @@ class Ledger:
                 self.quotations[note.line] += _to_key(note.text)
 
     def find_missing_lines(self, lines: Sequence[str], notes: Iterable[dict[str, Any]]) -> set[int]:
+        """Return the numbers of the lines that say something which is in no field, note or entry of the report."""
         texts = []
         for note in notes:
             texts += [note["title"], note["text"], note["title"].partition(": ")[2]]
@@ -80,6 +89,7 @@ class Ledger:
         return set(map(_to_key, text.split("\n")))
 
     def _has_all_cells(self, number: int, line: str, phrases: set[str]) -> bool:
+        """Whether each piece of the line is kept, reported, or only has words of its labels and its imported values."""
         values = self.values_by_line.get(number, [])
         value_words = set(_list_words(" ".join((self.title, *values)))) | set(map(_to_key, values))
         line = _NUMBERING.sub("", _MARKUP.sub("", line))
@@ -126,7 +136,10 @@ def _remove_known_numbers(line: str, values: Sequence[str], value_words: set[str
 
 
 def _list_derived_keys(document: dict[str, Any]) -> set[str]:
-    """A record keeps delays as a formula, and an endpoint as a base URL and a path."""
+    """Return the keys of values that the record only implies.
+
+    A record keeps delays as a formula, and an endpoint as a base URL and a path.
+    """
     keys: set[str] = set()
     for contract in documents.parse(document).contracts:
         keys.update(map(str, contract.policy.retry.model_copy(update={"max_retries": 10}).waits_ms() or ()))

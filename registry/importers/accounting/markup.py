@@ -22,6 +22,7 @@ _WORD_NAVIGATION = re.compile(r"toc|tableoffigures|.*verzeichnis|.*dings|symbol$
 
 
 def find_missing_texts(markup: str, markdown: str, losses: Sequence[str], *, is_word: bool = False) -> list[str]:
+    """Return the texts of the markup that are neither in the Markdown nor quoted by one of the reported losses."""
     collector = _TextCollector(is_word=is_word)
     markup = re.sub(r"(?s)<!\[CDATA\[(.*?)(?:\]\]>|\Z)", lambda match: escape(match[1]), markup)
     collector.feed(markup.replace("<![", "<!"))
@@ -36,6 +37,7 @@ def find_missing_texts(markup: str, markdown: str, losses: Sequence[str], *, is_
         letters = _to_letters(text)
         if len(letters) < MIN_LETTERS:
             continue
+        # Most texts follow the previous one closely. Searches of the whole document are slow, and so limited.
         start = converted.find(letters, position, position + len(letters) + 2_000)
         if start < 0 and searches < MAX_SEARCHES:
             searches += 1

@@ -23,6 +23,7 @@ def add_seconds(text: str) -> float:
 
 
 def is_among(written: str, values: Iterable[float]) -> bool:
+    """Whether the number is one of the values in some unit. Its last point or comma is read both ways."""
     readings = {float(re.sub(r"\D", "", written))}
     if fraction := re.fullmatch(r"(.+)[.,](\d+)", written):
         readings.add(float(re.sub(r"\D", "", fraction[1]) + "." + fraction[2]))

@@ -73,10 +73,12 @@ class _AsyncApiReader:
         self.schemas = Schemas(source, self.report)
         self.info = as_dict(self.value.get("info"))
         self.app = options.sides.own or to_system_name(self.info.get("title")) or "application"
+        """The slug of the system that the file describes."""
         self.topics: dict[str, dict[str, Any]] = {}
         self.frames: dict[str, dict[str, Any]] = {}
         self.sockets: list[Channel] = []
         self.contract_servers: set[str] = set()
+        """The servers whose security was read for a contract."""
         self.imported_brokers: set[str] = set()
         self.amqp: list[dict[str, Any]] = []
         self.unnamed_readers: dict[str, Path] = {}
@@ -169,6 +171,7 @@ class _AsyncApiReader:
         yield {"role": role, "system": self.app, "contact": contact_text}
 
     def leave_rest(self) -> None:
+        """Report what the file states outside its channels, and a record has no field for."""
         for name in ("version", "license", "termsOfService"):
             if name in self.info:
                 self.report.note_skipped(("info", name), f"The {name} of an API is not part of a design record.")

@@ -109,6 +109,7 @@ class _AvroConverter:
         return self.keep(schema, _add_description(converted, schema.get("doc")))
 
     def keep(self, schema: dict[str, Any], converted: dict[str, Any]) -> dict[str, Any]:
+        """Remember a named type for later references to it, and return it."""
         self.definitions[self.keys[self.declare(schema)]] = converted
         return converted
 

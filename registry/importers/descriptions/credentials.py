@@ -44,6 +44,7 @@ class Credentials:
         self.report = report
         self.schemes: dict[Path, dict[str, Any]] = {}
         self.chosen: list[Path] = []
+        """After `read`, the locations of the schemes that the contract states."""
 
     def read(self, demands: list[Demand]) -> dict[str, Any]:
         """Return the authentication that most of these operations or servers accept, with the scopes that they need."""
@@ -92,6 +93,7 @@ class Credentials:
         return scheme_path
 
     def _choose(self, offers: list[list[Choice]]) -> list[Path]:
+        """Return the schemes of the choice that most demands accept. `offers` has the choices of each demand."""
         counts: Counter[frozenset[Path]] = Counter()
         candidates: dict[frozenset[Path], list[Path]] = {}
         for choices in offers:
@@ -177,7 +179,10 @@ def _list_scopes(choice: Choice) -> list[str]:
 
 
 def _unite_scopes(scope_choices: list[list[list[str]]]) -> list[str]:
-    """An operation with several choices adds no scope if those of the other operations already serve it."""
+    """Return the scopes that all operations need together.
+
+    An operation with several choices adds no scope if those of the other operations already serve it.
+    """
     united: dict[str, None] = {}
     for choices in sorted(scope_choices, key=len):
         if not any(set(scopes) <= united.keys() for scopes in choices):
@@ -186,6 +191,7 @@ def _unite_scopes(scope_choices: list[list[list[str]]]) -> list[str]:
 
 
 def _describe_reach(served: list[str], others: list[str]) -> str:
+    """Say which operations the authentication is for, or return "" if it is for all or some have no label."""
     if not others or not all(served + others):
         return ""
     if len(others) <= min(len(served), MAX_NAMED):

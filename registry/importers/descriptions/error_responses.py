@@ -30,6 +30,7 @@ class ErrorResponses:
         self.bodies: dict[str, list[dict[str, Any]]] = {}
         self.with_retry_after: set[str] = set()
         self.default_path: Path = ()
+        """The first `default` response, which stands for 4xx and 5xx."""
         self.body_path: Path = ()
         """The first error response with a body."""
 

@@ -113,6 +113,7 @@ class _EventReader:
         full_name = f"{as_text(value.get('namespace'))}.{as_text(value.get('name'))}"
         namespace, _, name = full_name.strip(".").rpartition(".")
         self.report.note_guessed((), "events", "Converted from Avro to JSON Schema.")
+        # A namespace begins with a reversed domain, such as com.example, which names no system.
         event = self.build_event(make_unique(to_line(name) or "event", names), schema, namespace.split(".")[2:])
         self.payloads[event["name"]] = Payload("Avro", value)
         return event | {"avro_schema": self.schemas.dump_value(value, (), "Avro schema")}
@@ -191,6 +192,7 @@ def _read_types(folder: Folder, path: str) -> dict[str, Any]:
 def _split_source(source: str) -> list[str]:
     """Return the parts of a CloudEvents source that may name a system, taken from its host or its path."""
     match = re.match(r"(?:[a-z][a-z0-9+.-]*:)?//([^/:?#]+)", source, re.IGNORECASE)
+    # The last two parts of a host are its domain.
     return match[1].split(".")[:-2] if match and match[1].count(".") > 1 else re.split("[/:]", source)[:5]
 
 

@@ -111,7 +111,10 @@ def _iter_offers(offered: list[graphql.Operation], selected: list[graphql.Operat
 
 
 def _select(offered: list[graphql.Operation], only: tuple[str, ...]) -> dict[str, graphql.Operation]:
-    """A ticked operation's name in the record doesn't depend on which others are ticked."""
+    """Return the selected operations by their names in the record.
+
+    A ticked operation's name in the record doesn't depend on which others are ticked.
+    """
     ticks = list_ticks(only)
     if not ticks:
         return name_operations(operation for operation in offered if not only or operation.name.startswith(only))

@@ -1,4 +1,7 @@
-"""Cuts a GraphQL schema down to the operations in use and their types."""
+"""Cuts a GraphQL schema down to the operations in use and their types.
+
+A stub is a scalar that stands in for a type which the excerpt has no room for.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator

@@ -22,6 +22,7 @@ from .paths import OTHER_VERBS, VERBS, Operation, iter_callbacks, select_operati
 from .schemas import Schemas
 from .swagger import upgrade_operation
 
+# For each kind of object, the keywords that are read or compared by a rule. `select_rest` returns the others.
 _OPENAPI = judge_as(object, "openapi info paths webhooks x-webhooks components servers security")
 _SWAGGER = judge_as(object, "swagger host basePath consumes produces parameters responses securityDefinitions")
 _UNREAD_OPERATIONS = (*OTHER_VERBS, "additionalOperations")
@@ -186,6 +187,7 @@ class MessageApiBuilder:
 
     def finish(self, selected_addresses: set[str]) -> DescribedApi:
         channels = list(self._channels.values())
+        # The names of channels and messages, by whether their channel is selected.
         names: dict[bool, set[str]] = {True: set(), False: set()}
         for channel in channels:
             used = {channel.address, *(message.name for message in channel.messages)}

@@ -141,6 +141,7 @@ class OpenApiReader:
         return list({callback.path: callback for callback in itertools.islice(all_callbacks, MAX_CALLBACKS)}.values())
 
     def leave_rest(self) -> None:
+        """Report the selectors that match nothing, and the general information that a record has no field for."""
         value = self.source.value
         for selector in self.options.only:
             if not select_operations([*self.paths, *self.webhooks], (selector,)):
@@ -310,6 +311,7 @@ class _ContractReader:
             )
 
     def _note_header(self, name: str, path: Path) -> None:
+        """Remember a header for idempotency or tracing."""
         parameters_path = (*path, "parameters")
         if KEY_HEADER.fullmatch(name) and self.key_header is None:
             self.key_header = (name, parameters_path)

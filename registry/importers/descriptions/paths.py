@@ -82,6 +82,7 @@ class _OperationFinder:
         self.report = report
         self.sizes: dict[Path, int] = {}
         self.repeated_size = 0
+        """What references to the same target have added so far, in characters."""
 
     def all(self) -> Iterator[Operation]:
         for name, raw in self.items.items():

@@ -99,6 +99,7 @@ class _PostmanConverter:
             )
             return
         self.servers[server] += 1
+        # Notes about the converted operation then have the line of its request.
         self.source.moved["paths", template, "additionalOperations", method] = entry.path
         operations[method] = {
             "operationId": entry.item.get("name"),

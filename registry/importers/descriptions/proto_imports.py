@@ -83,6 +83,7 @@ def keep_services(text: str, names: Collection[str]) -> str:
     pending = list(names)
     for words, _ in statements:
         pending += words if words[0] == "extend" else []
+    # Whatever a kept declaration names is taken out of `types`, so that the unused ones remain.
     while pending:
         pending += types.pop(pending.pop(), ())
     unused = {tuple(words[:2]) for words in types.values()}

@@ -30,6 +30,8 @@ DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-
 
 
 class Schemas:
+    """Converts the schemas and examples of one import, and counts them against its limits."""
+
     def __init__(self, source: Source, report: ImportReport) -> None:
         self._source = source
         self._report = report
@@ -141,6 +143,7 @@ class _Inliner:
         return converted
 
     def _convert(self, value: Any, chain: tuple[str, ...], depth: int) -> Any:
+        """`chain` has the references that are being inlined around this value."""
         self.nodes += 1
         if depth > MAX_DEPTH:
             return {}

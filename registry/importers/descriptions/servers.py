@@ -44,7 +44,10 @@ def _list_operation_servers(operations: list[Operation]) -> list[Servers]:
 def read_servers(
     servers: Servers, pointer: str, report: ImportReport, *, has_any_scheme: bool = False
 ) -> Iterator[dict[str, str]]:
-    """A server only has an environment if its description or name states exactly one, and no earlier server has it."""
+    """Yield a base URL for each server with a complete address.
+
+    A server only has an environment if its description or name states exactly one, and no earlier server has it.
+    """
     used_names: set[str] = set()
     for path, server in servers:
         address = to_url(expand_url(server), has_any_scheme=has_any_scheme)

@@ -34,7 +34,9 @@ class Chapter:
 
 
 def follows_template(headings: Sequence[Heading], marked_headings: Sequence[Heading]) -> bool:
-    """Other documents have an “Overview” too. Their headings and numbers say nothing about fields.
+    """Whether enough headings are the template's.
+
+    Other documents have an “Overview” too. Their headings and numbers say nothing about fields.
 
     `headings` includes lines without a mark, which are only headings if the template knows them.
     """

@@ -15,7 +15,10 @@ _COMMENT = re.compile(
 
 
 def mask_comments(text: str) -> str:
-    """Each line of a comment becomes MARK. A row keeps a `|`, so that its table goes on."""
+    """Return the text without the words of its comments, and with the same line numbers.
+
+    Each line of a comment becomes MARK. A row keeps a `|`, so that its table goes on.
+    """
 
     def mask_line(line: re.Match[str]) -> str:
         return f"{MARK} |" if line[0].lstrip("<!- ").startswith("|") else MARK

@@ -50,7 +50,10 @@ def guess_language(first_line: str) -> str:
 
 
 def _find_json_end(lines: list[str], index: int) -> int:
-    """Code that was typed as paragraphs has no indents, so inner objects end at the start of a line too."""
+    """Return the index of the line after the JSON.
+
+    Code that was typed as paragraphs has no indents, so inner objects end at the start of a line too.
+    """
     for number in range(index + 1, len(lines)):
         if _PROSE_START.match(lines[number]):
             return number

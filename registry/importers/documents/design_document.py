@@ -122,7 +122,7 @@ def read(source: str, options: ImportOptions) -> ImportResult:
 
 
 def _name_by_file(options: ImportOptions) -> str:
-    """Pasted text has no file, or only a placeholder without an ending."""
+    """Return the file's name without its ending. Pasted text has no file, or only a placeholder without an ending."""
     stem, ending = posixpath.splitext(posixpath.basename(options.file.path if options.file else ""))
     return stem.strip()[:200] if ending else ""
 
@@ -150,7 +150,7 @@ def _list_headings(blocks: Sequence[Block], *, with_bare: bool = False) -> list[
 def _read_fields(
     lines: Sequence[str], blocks: Sequence[Block], options: ImportOptions, *, is_template: bool, is_export: bool
 ) -> MarkdownReader:
-    """Read the document again without what proved doubtful, so that it only ends up in notes."""
+    """Return a reader that has read the blocks. If lines proved doubtful, it is a second one that skips them."""
 
     def read_without(doubtful_lines: Collection[int]) -> MarkdownReader:
         reworded = place_by_number(headings) if is_template else {}

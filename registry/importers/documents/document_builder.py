@@ -40,6 +40,8 @@ LIVE_FIELDS = {
 
 
 class LiveValue(NamedTuple):
+    """The live `values` of one line, by field. They are stored in `holder`, the part at `pointer` in the record."""
+
     line: int
     place: PlacedHeading
     pointer: str
@@ -74,12 +76,14 @@ class DocumentBuilder:
         self.generated_lines: set[int] = set()
         """The cover, history and approvals."""
         self.diagram_lines: set[int] = set()
+        """The diagrams that an export has generated from its record."""
         self.places: list[PlacedHeading] = []
         self.live_values: list[LiveValue] = []
         self.condition = ""
         """A heading or caption that restricts the settings below it."""
         self.frames: list[Frame] = []
         self.values_by_line: list[tuple[int, str, Any]] = []
+        """The line, field and value of what was read, for the accounting."""
         self._lines_by_field: dict[tuple[int, str], list[int]] = {}
         self.report = ImportReport.by_line()
         self.document: Values = {}
@@ -88,6 +92,7 @@ class DocumentBuilder:
         self.contract: Values = {}
         self.operation: Values = {}
         self.frame: Values = {}
+        """The current frame of a WebSocket contract. It has nothing to do with `frames`."""
         self.event: Values = {}
         self.response: Values | None = None
         self.policy: Values = {}
@@ -132,7 +137,10 @@ class DocumentBuilder:
                 self.generated_lines.add(line)
 
     def is_blank(self, raw: str) -> bool:
-        """In an export, TBD is what someone has typed into that field."""
+        """Whether a value of a document that follows the template was left open.
+
+        In an export, TBD is what someone has typed into that field.
+        """
         return self.is_template and not self.is_export and is_blank(raw)
 
     def add_note(self, line: int, note: Values) -> None:
@@ -143,6 +151,7 @@ class DocumentBuilder:
         )
 
     def store(self, line: int, part: Values, values: Values) -> None:
+        """Put values into a part. If another line gave a field another value, both lines become doubtful."""
         for field, value in values.items():
             if value is None:
                 continue
@@ -155,6 +164,7 @@ class DocumentBuilder:
             self.values_by_line.append((line, field, value))
 
     def note_live(self, line: int, target: str, holder: Values, values: Values) -> None:
+        """Remember those of the values that services follow, so that they can be withheld later."""
         fields = values if target in LIVE_PARTS else LIVE_FIELDS.get(target, ())
         stated = {field: values[field] for field in fields if values.get(field) not in (None, "")}
         if stated and self.places and (target != "operation" or "://" in stated["path"]):
@@ -162,10 +172,12 @@ class DocumentBuilder:
             self.live_values.append(LiveValue(line, self.places[-1], pointer, holder, stated))
 
     def withhold(self, live: LiveValue) -> None:
+        """Take a line's live values out of the record, and keep the line as text."""
         self.left_lines.add(live.line)
         for field in live.values:
             value = live.holder.pop(field, None)
             if field == "path" and value and "method" in live.holder and not self.is_export:
+                # `implied_values.py` still takes the operation's path from it.
                 live.holder["unticked_url"] = value.split()[0]
 
     def list_used_lines(self) -> set[int]:
@@ -255,6 +267,7 @@ class DocumentBuilder:
         self.note_taken(line, pointer, f"{label}: {strip_markdown(raw)[:200]}")
 
     def _find_doubt(self, line: int, label: str, target: str) -> str:
+        """Return why the line's value can't be trusted, or ""."""
         if line in self.doubtful_lines:
             return f"{label} is stated more than once, with different values."
         remark = find_remark(label)
@@ -301,7 +314,7 @@ class DocumentBuilder:
 
 
 def _contains_placeholder(values: Values, raw: str) -> bool:
-    """A name loses its braces when it becomes a slug."""
+    """Whether a placeholder of the text has ended up in the values. A name loses its braces when it becomes a slug."""
     letters = re.sub(r"[\W_]", "", str(list(values.values()))).lower()
     return any(re.sub(r"[\W_]", "", blank).lower() in letters for blank in PLACEHOLDER.findall(raw)[:20])
 

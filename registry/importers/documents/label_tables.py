@@ -21,7 +21,10 @@ def is_header(cells: Sequence[str]) -> bool:
 
 
 def has_one_value_column(head: Sequence[str]) -> bool:
-    """Of columns such as Staging and Production, or Old and New, it isn't known which one applies."""
+    """Whether the second column is the only one with values.
+
+    Of columns such as Staging and Production, or Old and New, it isn't known which one applies.
+    """
     names = list(map(to_template_label, head))
     if len(names) < 3 or names[2] in REMARK_COLUMNS:
         return True

@@ -39,7 +39,9 @@ class PlacedHeading:
     has_own_words: bool = False
     """Whether it says more than the template's heading, and so gets a note in any case."""
     outer: tuple[PlacedHeading, ...] = ()
+    """The headings that it stands below, the outermost first."""
     neighbors: list[PlacedHeading] = field(default_factory=list)
+    """The next heading unless that is higher, and the previous one if it has the same level."""
     contract: str = ""
     word_lines: list[int] = field(default_factory=list)
     """Its lines that say more than the fields do."""
@@ -71,7 +73,10 @@ def collect_leftovers(
     comments: Mapping[int, list[int]],
     limit: int = MAX_NOTES,
 ) -> list[Leftover]:
-    """A heading starts a note, unless it is below the heading of the current one. A comment follows its line."""
+    """Group the lines that aren't used into notes. `comments` has the lines of Word's comments by their anchors.
+
+    A heading starts a note, unless it is below the heading of the current one. A comment follows its line.
+    """
     moved: dict[int, Leftover] = {}
     places_by_line = {place.line: place for place in places}
     leftovers = [Leftover(PlacedHeading(1, LOWEST_LEVEL, FIRST_TITLE, is_structure=True))]
@@ -97,7 +102,7 @@ def collect_leftovers(
 
 
 def _begin_note(place: PlacedHeading, lines: Sequence[str]) -> list[str]:
-    """A paragraph has no title, so it begins with the author's own headings."""
+    """Return the first lines of a note. A paragraph has no title, so it begins with the author's own headings."""
     if place.about:
         return [f"**{own.title}**\n" for own in (*place.outer, place) if own.has_own_words or not own.is_structure]
     return [lines[place.line - 1]] if len(place.title) > MAX_TITLE_LENGTH else []
@@ -148,7 +153,7 @@ def _make_unique(title: str, titles: Collection[str]) -> str:
 def take_exported_notes(lines: list[str]) -> Iterator[tuple[int, int, str | None, str, str, str]]:
     """Yield the notes that the Markdown export has marked, and empty their lines.
 
-    Each has its place in the list, its line, its section, its heading and its text.
+    Each has its place in the list, its line, its section, what it is about, its heading and its text.
     """
     ends = {line: index for index, line in enumerate(lines) if line.startswith("<!-- end of note ")}
     for start, line in enumerate(lines):

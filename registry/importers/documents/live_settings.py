@@ -1,4 +1,7 @@
-"""Keeps each live value with the words around it. They may limit it, and only a person can tell (ADR 57)."""
+"""Withholds each live value that has free text around it, until a person has ticked its line in the preview.
+
+Such text may limit the value, as "only in staging" does, and only a person can tell (ADR 57).
+"""
 
 import re
 from collections import defaultdict
@@ -20,12 +23,13 @@ _WORDS = re.compile(r"(?!\s*(?:```|~~~)).*\w")
 
 
 def settle_live_values(reader: MarkdownReader, excluded: Collection[int]) -> Iterator[SettingBlock]:
-    """Yield the live values by heading.
+    """Yield the live values by heading, for the preview. This also changes the reader's record and its left lines.
 
     A value that the surrounding text may restrict is left out unless its line is ticked.
     """
     ticked_lines = reader.options.ticked_lines
     _collect_words(reader, excluded)
+    # By contract and part of its policy, the lines below the author's own headings that speak of that part.
     mentions: dict[tuple[str, str], list[int]] = defaultdict(list)
     for place in reader.places:
         for line in () if place.is_structure else place.word_lines:
@@ -40,7 +44,9 @@ def settle_live_values(reader: MarkdownReader, excluded: Collection[int]) -> Ite
         word_lines = sorted({*_list_words_around(place), *mentions[place.contract, subject][:MAX_QUOTATIONS]})
         block = _build_block(reader.lines, place, live_values, word_lines)
         if word_lines and (place.contract or place.section != "contracts"):
+            # The heading's leftover text becomes a paragraph on the block of these values.
             place.about = live_values[0].pointer
+        # The first free text below the heading that is no row of a table.
         caption_line = next((line for line in place.word_lines if "|" not in reader.lines[line - 1]), len(reader.lines))
         for live in live_values:
             if word_lines and live.line not in ticked_lines:
@@ -51,12 +57,13 @@ def settle_live_values(reader: MarkdownReader, excluded: Collection[int]) -> Ite
                 # A caption such as “Option A” says nothing without the values below it.
                 reader.left_lines.add(live.line)
         yield block
-    # Two lines may state the same value.
+    # Withholding one line may have removed a value that an accepted line states too.
     for live in taken_values:
         live.holder.update(live.values)
 
 
 def _collect_words(reader: MarkdownReader, excluded: Collection[int]) -> None:
+    """Add to each heading's `word_lines` its lines that filled no field, except plain facts such as `Owner: …`."""
     read_lines = reader.list_used_lines() | (reader.taken_lines - reader.left_lines)
     places = {place.line: place for place in reader.places}
     comments = locate_comments(reader.lines)
@@ -77,6 +84,7 @@ def _collect_words(reader: MarkdownReader, excluded: Collection[int]) -> None:
 
 
 def _list_words_around(place: PlacedHeading) -> list[int]:
+    """Return the word lines of a heading, and those of the outer and adjacent headings that may be about it."""
     lines = list(place.word_lines)
     for outer in place.outer:
         if outer.section in (place.section, "contracts") or not outer.is_structure:
@@ -101,5 +109,6 @@ def _build_block(
 
 
 def _quote(lines: Sequence[str], line: int) -> str:
+    """Return a line for the preview. One that is too long for `to_plain_text` keeps its Markdown."""
     text = lines[line - 1].strip("#| ")
     return text[:10_000] if len(text) > 1_000 else to_plain_text(text)

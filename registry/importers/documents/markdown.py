@@ -66,9 +66,11 @@ class MarkdownReader(TableReader):
         self.reworded = reworded
         self.title = title
         self.name = GENERIC_TITLE.sub("", format_title(title)) if title else ""
+        # The current heading, after those that it stands below.
         self.enclosing_places: list[PlacedHeading] = []
         self.scenario: str | None = None
         self.caption = ""
+        """The last label without a value, such as `Request body:`, which says what the next block is."""
         self.caption_line = 0
         self.contract_level = 0
         self.saga_diagram: Fence | None = None
@@ -122,6 +124,7 @@ class MarkdownReader(TableReader):
             self.frames.append(Frame((caption_line,), (block.line,)))
 
     def _is_in_unticked_contract(self, block: Block) -> bool:
+        """Whether the block is below one of `offered_names` that nobody has ticked, and so isn't read."""
         if self.contract or not self.places or self.places[-1].line not in self.offered_names:
             return False
         heading = parse_bare_heading(block.line, strip_markdown(block.text)) if isinstance(block, Text) else block
@@ -176,7 +179,10 @@ class MarkdownReader(TableReader):
         return not self.is_export and self.place == "contract" and has_extra_words(title)
 
     def _find_condition(self, title: str) -> str:
-        """An unknown heading beside that of the contract may begin another contract."""
+        """Return the heading that restricts the policy below this one, or "".
+
+        An unknown heading beside that of the contract may begin another contract.
+        """
         if self.place not in POLICY_PLACES:
             return ""
         for outer in self.enclosing_places:
@@ -187,6 +193,7 @@ class MarkdownReader(TableReader):
         return ""
 
     def _enter_place(self, block: Heading) -> None:
+        """Set `place` to the section that the heading begins, or to "other"."""
         title = block.title.replace(MARK, "").strip()
         self.heading = f"{block.number} {block.title}".strip()
         self.caption = ""
@@ -212,7 +219,7 @@ class MarkdownReader(TableReader):
         self.note_taken(block.line, "", f"Section {title[:100]}")
 
     def _read_named_heading(self, block: Heading, kind: str, raw: str) -> bool:
-        """Handle headings that contain the name of the item they start."""
+        """Begin the item that a heading such as `Event: order.created` names. Return False if it begins none."""
         raw = raw.removesuffix(" (if applicable)")
         is_open = self.is_blank(raw) or PLACEHOLDER.search(raw)
         text = None if NOTHING.fullmatch(raw) or is_open else strip_markdown(raw)
@@ -409,6 +416,7 @@ class MarkdownReader(TableReader):
         return True
 
     def _keep_code(self, block: Fence, caption: str) -> bool:
+        """Store a code block in its field. Return False if it has none, or if that is filled already."""
         code_field = self._find_code_field(block, caption)
         if code_field is None:
             return False

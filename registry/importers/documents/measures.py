@@ -42,7 +42,9 @@ def append_unit(raw: str, others: Iterable[str]) -> str:
 
 
 def build_window_parser(parser: ValueParser, field_seconds: int, windows: Sequence[str]) -> ValueParser:
-    """Refuse a limit that isn't counted in `field_seconds` seconds: 30,000 a month allow more than 1,000 a day."""
+    """Return a parser that refuses a limit whose window isn't `field_seconds` long: 30,000 a month allow more than
+    1,000 a day. `windows` are the cells of its row that state one.
+    """
 
     def parse(raw: str) -> dict[str, Any] | None:
         values = parser(raw)

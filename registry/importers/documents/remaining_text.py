@@ -23,7 +23,10 @@ _CODE_OR_PATH = re.compile(
 
 
 def _quote_path(match: re.Match[str]) -> str:
-    """Markdown would take the backslashes and stars of a file's path for formatting."""
+    """Put a file's path into backticks, and leave code as it is.
+
+    Markdown would take the backslashes and stars of a file's path for formatting.
+    """
     if match["path"]:
         return f"`{match['path']}`"
     return match[0]
@@ -32,14 +35,19 @@ def _quote_path(match: re.Match[str]) -> str:
 def add_notes(
     reader: MarkdownReader, blocks: Sequence[Block], excluded: set[int], *, is_plain: bool
 ) -> tuple[SettingBlock, ...]:
-    """`excluded` are the lines that the user or the report has already dealt with."""
+    """Add the notes to the reader's record, withhold the live values that need a tick, and return all live values.
+
+    `excluded` are the lines that the user or the report has already dealt with. `is_plain` means text without Markdown.
+    """
     if APPENDIX in reader.lines:
         excluded = excluded | {reader.lines.index(APPENDIX) + 1}
     document = drop_invalid_values(reader.build_document(ImportReport()), lambda *dropped: None)
+    # The notes are first built on trial, to find the lines that were taken but say more than their fields.
     ledger = Ledger(document, reader.name, reader.values_by_line, (*reader.report.left_out, *reader.report.understood))
     notes = _build_notes(reader, excluded, is_plain=is_plain)
     missing = ledger.find_missing_lines(reader.lines, [note for _, note in notes]) - excluded
-    # An algorithm or a reset beside a window is kept as a note, but puts no value in doubt.
+    # What they say may limit live values, so they become text before those are settled. The exception is a rate limit
+    # whose only extra words are in its window, as in "60s, token bucket": it becomes text afterwards, and limits none.
     limiting_lines = set(missing)
     if not missing.isdisjoint(reader.own_windows):
         limiting_lines &= ledger.find_missing_lines(_remove_own_windows(reader), [note for _, note in notes])
@@ -62,6 +70,7 @@ def add_notes(
 
 
 def _remove_own_windows(reader: MarkdownReader) -> list[str]:
+    """Return the document's lines without the cells that name the window which a limit's field has anyway."""
     lines = list(reader.lines)
     for line, window in reader.own_windows.items():
         lines[line - 1] = "".join(lines[line - 1].rsplit(window, 1))
@@ -69,7 +78,7 @@ def _remove_own_windows(reader: MarkdownReader) -> list[str]:
 
 
 def _reopen_lines(reader: MarkdownReader, blocks: Sequence[Block], missing: set[int]) -> None:
-    """Keep these lines as they were written. Code only makes sense as a whole."""
+    """Mark lines as left, so that notes get them as they were written. A code block is kept as a whole."""
     reopened = set(missing)
     for block in blocks:
         if isinstance(block, Fence) and not missing.isdisjoint(range(block.line, block.last_line + 1)):
@@ -82,6 +91,7 @@ def _reopen_lines(reader: MarkdownReader, blocks: Sequence[Block], missing: set[
 
 
 def _build_notes(reader: MarkdownReader, excluded: set[int], *, is_plain: bool) -> list[tuple[int, Values]]:
+    """Return the notes for the lines that aren't used, each with its first line. The reader doesn't get them yet."""
     used_lines = reader.list_used_lines() | excluded
     used_lines.update(line for line, remainder in reader.remainders.items() if not remainder)
     lines = []
@@ -101,7 +111,10 @@ def _build_notes(reader: MarkdownReader, excluded: set[int], *, is_plain: bool) 
 
 
 def _collect_cover(reader: MarkdownReader, lines: Sequence[str], cover_lines: set[int]) -> list[leftovers.Leftover]:
-    """The record has its own version, status and signatures, so those of the file are labelled as the original's."""
+    """Return the cover, history and approvals as notes.
+
+    The record has its own version, status and signatures, so those of the file are labelled as the original's.
+    """
     if not cover_lines:
         return []
     other_lines = {number for number, line in enumerate(lines, 1) if line.strip()} - cover_lines

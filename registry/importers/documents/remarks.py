@@ -48,6 +48,7 @@ def _is_fact(label: str, value: str) -> bool:
 
 
 def has_remark(place: str, row: Values) -> bool:
+    """Whether a row of the error table or the ordering table has words that may limit its live value."""
     notes = row.get("notes") or ""
     if place == "errors":
         return "action" in row and bool(notes or _CODE_WITH_REMARK.fullmatch((row.get("code") or "")[:MAX_CODE_LENGTH]))

@@ -37,6 +37,7 @@ def _read_saga(source: str) -> dict[str, Any]:
     if not all(_PARTICIPANT.fullmatch(line) or _ARROW.fullmatch(line) or _DECORATION.fullmatch(line) for line in lines):
         return {}
     names = {match[1]: match[2] or match[1] for match in map(_PARTICIPANT.fullmatch, lines) if match}
+    # An arrow's groups are its sender, its dashes, its receiver and its text. One dash is a call, and two a reply.
     calls = [match for match in map(_ARROW.fullmatch, lines) if match and match[2] == "-"]
     if not calls:
         return {}

@@ -100,7 +100,10 @@ def _split_topic(row: str, system_names: Names) -> Cells | None:
 
 
 def _split_error(row: str, _: Names) -> Cells | None:
-    """An ordinary word may be only the start of a code, unless a known action follows it."""
+    """Return the status, code and action.
+
+    An ordinary word may be only the start of a code, unless a known action follows it.
+    """
     match = _ERROR.fullmatch(row)
     if match is None:
         return None

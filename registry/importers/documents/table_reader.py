@@ -60,6 +60,7 @@ class TableReader(DocumentBuilder, ABC):
     def read_pair(self, block: Pair) -> None: ...
 
     def find_shared_rule(self, label: str) -> tuple[str, ValueParser] | None:
+        """Return the target and parser of a label that several sections of a contract accept."""
         if self.contract and self.place in ("contract", "retry", "timeouts"):
             return SHARED_LABELS.get(label)
         return None
@@ -203,6 +204,7 @@ class TableReader(DocumentBuilder, ABC):
         return [*remarks, *cells[len(head) :]]
 
     def _read_override_row(self, line: int, cells: tuple[str, ...]) -> None:
+        """Read a setting below a heading `Different in …` or `Different for …`."""
         row = _format_row(cells)
         try:
             parsed = parse_setting(strip_markdown(cells[0]), cells[1]) if len(cells) == 2 else None

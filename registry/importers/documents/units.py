@@ -39,7 +39,10 @@ def add_unit_of_label(raw: str, label: str) -> str:
 
 
 def refuse_guessed_unit(raw: str, values: Mapping[str, Any]) -> None:
-    """Raises UnclearQuantity. The editor shows a field's unit beside it, but the author of a document never saw it."""
+    """Refuse a time without a unit, and an `m` that may be minutes or months.
+
+    Raises UnclearQuantity. The editor shows a field's unit beside it, but the author of a document never saw it.
+    """
     for field, value in values.items():
         is_time = field.endswith(("_ms", "_seconds")) or field == "listed"
         if is_time and value and (number := _BARE_NUMBER.search(to_short_text(raw))):

@@ -21,6 +21,7 @@ class LabeledCell(NamedTuple):
 
 
 def is_upright(table: Table, place: str, columns: Collection[str]) -> bool:
+    """Whether the table has the names of its fields down the first column. `columns` are the template's names."""
     labels = [strip_markdown(cells[0]) for _, cells in table.rows if cells and cells[0]]
     if len(table.head) < 2 or not labels:
         return False
@@ -38,7 +39,10 @@ def is_upright(table: Table, place: str, columns: Collection[str]) -> bool:
 
 
 def list_cells(table: Table, place: str) -> list[LabeledCell]:
-    """Return nothing if the table may have several items: a third column can be another item, or a remark."""
+    """Return each value with its label as its column.
+
+    Return nothing if the table may have several items: a third column can be another item, or a remark.
+    """
     rows = list(table.rows)
     if not is_header(table.head):
         rows.insert(0, (table.line, table.raw_head or table.head))

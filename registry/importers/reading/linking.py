@@ -31,6 +31,7 @@ class _Linker:
         self.main = main
         self.waiting: deque[tuple[str, Path, Any]] = deque([(main.path, (), source.value)])
         self.crossings: list[tuple[Path, dict[str, Any]]] = []
+        """The references that name a file, with their locations."""
 
     def link(self) -> None:
         while self.waiting:

@@ -127,8 +127,10 @@ class _Converter(MarkdownConverter):
         super().__init__(heading_style="atx", code_language_callback=_find_language, wrap=True, wrap_width=None)
         self.losses: list[str] = []
         self.markers: dict[int, str] = {}
+        """By depth, the marker of the last list item."""
         self.skipped = set(map(id, page.select(NO_CONTENT)))
         self.rules: list[tuple[set[str], set[str], str]] = []
+        """Each CSS rule as the names that an element needs, those that its ancestors need, and the declarations."""
         sheets = "".join(sheet.get_text() for sheet in page.select("style:not([media=print])"))
         for selectors, declarations in re.findall(r"(?<![^{};])([^{};]*+)\{([^{}]*+)", _NO_RULE.sub("", sheets)):
             settings = (f";{setting[:60]};" for setting in "".join(declarations.lower().split()).split(";"))

@@ -41,6 +41,7 @@ class Styles:
         if start := levels[depth].pop("startOverride", None):
             counters[depth] = int(start) - 1
         label = levels[depth].get("lvlText", "")[:200]
+        # This level counts on, the outer ones keep their numbers, and the inner ones usually restart.
         for number, level in enumerate(levels):
             if number <= depth:
                 is_counted = number in counters

@@ -61,7 +61,10 @@ class Assignments:
         scope: str = "",
         count: int = 1,
     ) -> Question:
-        """Return the question with its answer. `default` is what the file itself states."""
+        """Record a question, and return it with its answer. `default` is what the file itself states.
+
+        `scope` names it in its key instead of `text`.
+        """
         key = f"{subject}:{scope or to_line(text, 200) or ''}"
         question = self.questions.get(key)
         if question is None:

@@ -54,7 +54,10 @@ def _lacks_unit(cell: str) -> bool:
 
 
 class RowWriter:
-    """A cell that doesn't reach its field is added to `remarks`, with its heading."""
+    """Writes the assigned cells of one row.
+
+    A cell that doesn't reach its field is added to `remarks`, with its heading.
+    """
 
     def __init__(
         self, integration: NewIntegration, contracts: list[dict[str, Any]], place: FilePosition, contents: SheetContents
@@ -100,7 +103,7 @@ class RowWriter:
         return None
 
     def _type_texts(self) -> list[Writing]:
-        """Return one for each contract. A text is taken by all of them, or by none."""
+        """Type the texts into each contract, and return the results. A text that one refuses is dropped for all."""
         while self.texts:
             texts = {column.field: text for column, text in self.texts.items()}
             writings: list[Writing] = []
@@ -123,7 +126,10 @@ class RowWriter:
         return self.contents.system_names.find(name) or derive_slug(name)
 
     def _may_take(self, setting_count: int, other_words: list[tuple[str, str]]) -> bool:
-        """Any other words of the row may limit its settings, so each of their columns needs an answer (ADR 57)."""
+        """Whether the row's live settings may be imported.
+
+        Any other words of the row may limit its settings, so each of their columns needs an answer (ADR 57).
+        """
         cells_by_heading = defaultdict(list)
         for heading, cell in (*other_words, *self.remarks):
             cells_by_heading[heading].append(cell)

@@ -169,6 +169,7 @@ class SheetContents:
         return slug
 
     def mention_system(self, name: str, place: FilePosition, **values: str) -> str:
+        """Add a system that an integration names, without counting it as listed, and return its slug."""
         return self._add(self.systems, self._add_system_name(name, place), name, place, values)
 
     def get_or_add_integration(
@@ -182,7 +183,9 @@ class SheetContents:
         has_sides: bool = True,
         is_flow: bool = False,
     ) -> NewIntegration:
-        """Return the integration with this name, or else the one between these systems."""
+        """Return the integration with this name, or else the one between these systems. Without `has_sides`, it isn't
+        known which side consumes. With `is_flow`, a derived name begins with the provider, as the data flows.
+        """
         slug = require_slug(identifier or name or f"{consumers[0][:48]}-to-{providers[0][:48]}", place)
         opposite_slug = ""
         if not (identifier or name):

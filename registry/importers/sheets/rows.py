@@ -1,4 +1,7 @@
-"""Reads tables of systems and of integrations."""
+"""Reads tables of systems and of integrations.
+
+A value that is assigned to `row[f"{NOTE}:Heading"]` is kept as a remark with that heading.
+"""
 
 import itertools
 import re
@@ -82,12 +85,16 @@ def _escape(text: str) -> str:
 
 
 def _find_first_row(table: Table) -> int | None:
+    """Return the index of the first row that has several cells, and over half as many as the widest."""
     widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
     return next((index for index, width in enumerate(widths) if width > max(1, max(widths) / 2)), None)
 
 
 def _ask_about_first_row(place: FilePosition, cells: list[str], contents: SheetContents) -> str:
-    """Systems may be called Client and App, so a few known words don't prove a header."""
+    """Return "header", "data", or "" while that is open.
+
+    Systems may be called Client and App, so a few known words don't prove a header.
+    """
     has_value = any(match_choice(cell, spellings.PROTOCOLS) for cell in cells)
     if score_header(cells) > min(1 + has_value, len(cells) - 1):
         return "header"
@@ -109,6 +116,7 @@ def _is_integration(row: Row) -> bool:
 
 
 def _find_header(table: Table) -> int | None:
+    """Return the index of the first row with the most known headings. Two count as much as more."""
     scores = [min(score_header(cells), 2) for _, cells in table.rows[:MAX_TITLE_ROWS]]
     widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
     # A single known word above a wider table is its title.
@@ -276,7 +284,10 @@ def _add_integration(row: Row, place: FilePosition, contents: SheetContents) -> 
 
 
 def _ask_about_status(row: Row, contents: SheetContents) -> str:
-    """The cell is kept in the note too, because it may say more."""
+    """Return whether the status means running, not running or ended.
+
+    The cell is kept in the note too, because it may say more.
+    """
     status = row[STATUS]
     row[f"{NOTE}:Status"] = status
     options, default = STATUS_OPTIONS, NOT_RUNNING
@@ -289,7 +300,10 @@ def _ask_about_status(row: Row, contents: SheetContents) -> str:
 
 
 def _give_teams_to_sides(row: Row, sides: tuple[str, str] | None, place: FilePosition, contents: SheetContents) -> None:
-    """`sides` are the columns of this row's consumer and provider, if they are known."""
+    """Copy the consumer's and the provider's team to the source or the target.
+
+    `sides` are the columns of this row's consumer and provider, if they are known.
+    """
     for index, role in enumerate(PAIRS[0]):
         team = row[f"{role} team"]
         if not team:
@@ -305,7 +319,10 @@ def _give_teams_to_sides(row: Row, sides: tuple[str, str] | None, place: FilePos
 def _keep_overruled_teams(
     row: Row, systems: dict[str, list[str]], place: FilePosition, contents: SheetContents
 ) -> None:
-    """A system has one team, which its first row names. `systems` are those of each side."""
+    """Keep a team as a remark if its system has another.
+
+    A system has one team, which its first row names. `systems` are those of each side.
+    """
     for side, slugs in systems.items():
         cell = row[f"{side} team"]
         team = contents.add_team(cell, place)
@@ -315,7 +332,10 @@ def _keep_overruled_teams(
 
 
 def _keep_unused_cells(row: Row, integration: NewIntegration, custom_values: Any, contents: SheetContents) -> None:
-    """A serial number makes no slug, and an integration has only one name and one set of custom values."""
+    """Keep as remarks the ID, names and custom values that the integration didn't take.
+
+    A serial number makes no slug, and an integration has only one name and one set of custom values.
+    """
     if not _get_identifier(row):
         row[f"{NOTE}:ID"] = row["id"]
     for meaning in ("integration", "name"):
@@ -401,7 +421,10 @@ def _read_choices(row: Row, contents: SheetContents) -> tuple[str, str, str]:
 
 
 def _ask_for_value(row: Row, column: str, options: dict[str, str], contents: SheetContents) -> str:
-    """The cell is kept in the note too, because it may say more than the choice, as “SFTP PGP” does."""
+    """Return the choice that a person has given an unknown value, or "".
+
+    The cell is kept in the note too, because it may say more than the choice, as “SFTP PGP” does.
+    """
     row[f"{NOTE}:{column.capitalize()}"] = row[column]
     sides = PAIRS[0] if "consumer" in row else PAIRS[1]
     sample = " → ".join(row[side] for side in sides)

@@ -44,6 +44,7 @@ class Table:
     place: FilePosition
     rows: list[tuple[FilePosition, list[str]]]
     is_text: bool
+    """Whether it is from a CSV file."""
 
 
 def is_workbook(files: Mapping[str, bytes]) -> bool:
@@ -140,6 +141,7 @@ def _load_workbook(content: bytes) -> Any:
 
 
 def _check_cells(parts: Mapping[str, bytes]) -> None:
+    """Refuse a workbook with too many cells or an uncalculated formula, before openpyxl loads it."""
     count = 0
     for part in parts.values():
         spans = itertools.chain.from_iterable(map(_RANGE.findall, _SPANNING.findall(part)))
