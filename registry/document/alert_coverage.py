@@ -34,6 +34,7 @@ class RouteChoice:
     row: Node
     checkboxes: list[Checkbox]
     needs_list: bool
+    """Whether the route lists no alerts, and its condition doesn't clearly name those that it selects."""
 
     @property
     def title(self) -> str:

@@ -10,6 +10,7 @@ from registry.design.writing.places import RecordNode
 
 class AnsweredNode(RecordNode):
     has_new_answer = False
+    """Whether `set_answer` has given or removed an answer since the record was read."""
 
     @cached_property
     def answers_by_pointer(self) -> Mapping[str | None, Answer]:

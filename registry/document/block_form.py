@@ -60,7 +60,7 @@ class BlockForm:
 
     @property
     def sealed_base(self) -> str:
-        """What each control stands for and showed, by its name."""
+        """The hidden field `base`: signed data on what each control stands for and showed, by its name."""
         controls = {}
         for node in self._iter_values():
             control = {"place": node.id, "seen": self.names.write(node)}
@@ -112,6 +112,7 @@ def read_posted_form(post: Mapping[str, str], revision: Revision) -> tuple[str, 
         return None
     typed_texts = []
     for name, control in base["controls"].items():
+        # After a clash with a colleague's edit, `take-…` says whose value to keep.
         text = post.get(name, control["seen"]).replace("\r\n", "\n")
         choice = post.get(f"take-{name}")
         if text == control["seen"] or choice == "theirs":

@@ -35,7 +35,7 @@ class Node(AnsweredNode):
 
     @property
     def is_typed(self) -> bool:
-        """An attachment's hash follows from its file, and two values are chosen under *Idempotent*."""
+        """Whether it has a control. A hash follows from its file, and two values are chosen under *Idempotent*."""
         return self.is_value and self.pattern not in _NOT_TYPED
 
     @property

@@ -21,6 +21,7 @@ from registry.document.fields.text import format_for_control
 from registry.models import Broker, CustomField, Environment, System, Team
 
 SAFE_TO_REPEAT = "contracts.*.idempotent"
+"""The pattern of the control "Idempotent", whose choices stand for several fields."""
 MAX_SUGGESTIONS = 500
 """The most names that are suggested. The others are found when they are typed in full."""
 

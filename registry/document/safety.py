@@ -1,4 +1,7 @@
-"""The control "Idempotent". The provider's behaviour decides the answer, so nothing is preselected."""
+"""The control "Idempotent". The provider's behaviour decides the answer, so nothing is preselected.
+
+Its answer is one text, such as no, or yes with a header, that stands for all of `_FIELDS`.
+"""
 
 from django.utils.text import capfirst
 
@@ -25,7 +28,10 @@ _FIELDS = (
 
 
 def list_choices(control: Node) -> list[tuple[str, str]]:
-    """A plain yes is only offered where nothing is retried by an SDK, or while it is the stored answer."""
+    """Return the answers with their labels.
+
+    A plain yes is only offered where nothing is retried by an SDK, or while it is the stored answer.
+    """
     assert control.parent is not None
     contract = control.parent.stored
     header = contract.idempotency_header or USUAL_HEADER
@@ -46,6 +52,7 @@ def is_reasoned_yes(node: Node, text: str) -> bool:
 
 
 def is_asked(contract: Node) -> bool:
+    """Whether the contract has retries, and its author has yet to say whether a call may be repeated."""
     stored = contract.stored
     is_answered = contract["idempotent"].is_stated or stored.idempotency_header or stored.is_graphql
     return has_retries(stored) and not is_answered
@@ -74,7 +81,10 @@ def spread_answer(contract: Node) -> list[str]:
 
 
 def _find_new_answer(contract: Node) -> str | None:
-    """Typing a header is an answer too, and deleting it withdraws that answer."""
+    """Return the answer that was just given, "" if it was withdrawn, or None if it is unchanged.
+
+    Typing a header is an answer too, and deleting it withdraws that answer.
+    """
     before, control, header = contract.stored, contract["idempotent"], contract["idempotency_header"].stored
     chosen = parse_answer(control.typed or "")
     if chosen and (chosen != read_answer(before) or control.stored is not before.idempotent):

@@ -130,6 +130,7 @@ def _format_value(node: Node) -> str:
 
 
 def _collect(node: Node) -> Any:
+    """Return a node's value with the edits of its children. Children that were never built have none."""
     if node.is_value or "children" not in vars(node):
         return node.stored
     if node.spec.kind == "group":

@@ -123,7 +123,7 @@ def find_graphql_names(node: Node) -> Operation:
 
 
 def _read_graphql_operation(line: NewLine) -> PastedItem:
-    """The type may be left out if the definition has it."""
+    """Read a line such as `query search`. The type may be left out if the definition has it."""
     advice = "Type query, mutation or subscription, and then the name, such as query search."
     typed = _GRAPHQL_LINE.fullmatch(line.text)
     if typed is None:
@@ -142,6 +142,7 @@ def _read_graphql_operation(line: NewLine) -> PastedItem:
 
 
 def _read_request_line(operation: Node) -> list[str]:
+    """Fill an operation from a request line or curl command in its path, or shorten the path. Return remarks."""
     path = operation["path"]
     text = (path.typed or "").strip()
     if not text or text == operation.stored.path or operation.contract is None:
@@ -195,7 +196,10 @@ def _read_operation(contract: Contract, text: str) -> PastedItem:
 
 
 def _strip_typed_base_path(contract: Contract, path: str) -> tuple[str, list[str]]:
-    """Documentation gives paths with the base URL's /v1, which a call would then have twice."""
+    """Return the path without that of a base URL, and a remark.
+
+    Documentation gives paths with the base URL's /v1, which a call would then have twice.
+    """
     short_path = _strip_base_path(contract, path)
     if short_path == path:
         return path, []
@@ -203,7 +207,10 @@ def _strip_typed_base_path(contract: Contract, path: str) -> tuple[str, list[str
 
 
 def _strip_base_path(contract: Contract, path: str) -> str:
-    """A command for another host, such as localhost, still has the base URL's /v1."""
+    """Remove a base URL's path from the start.
+
+    A command for another host, such as localhost, still has the base URL's /v1.
+    """
     for row in contract.base_urls:
         base_path = urlsplit(re.sub(r"^(\w+://)?[^/]*", "", row.url or "")).path.rstrip("/")
         if base_path and path.startswith(f"{base_path}/"):

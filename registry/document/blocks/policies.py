@@ -23,6 +23,7 @@ from registry.document.pickers import Names
 _IN_A_ROW = re.compile(r"([0-9]+) (?:(?:failures |errors )?in a row|consecutive(?: failures| errors)?)", re.IGNORECASE)
 _RANGE = re.compile(r"\w ?(?:[-–—]|\.\.) ?[0-9]|\b(?:to|between) [0-9]")
 RETRY: dict[str, object] = {"delays_ms": [200, 400, 800, 1_600, 3_200], "jitter": "full"}
+"""`RETRY` and `BREAKER` have the values that the SDKs use for blank settings."""
 BREAKER = {"failure_percent": 50, "window_seconds": 30, "minimum_calls": 20, "open_seconds": 30, "half_open_calls": 1}
 
 
@@ -43,6 +44,7 @@ class PolicyBlock(Block):
         return [*blocks, node.contract] if node.contract.stored.protocol == "graphql" else blocks
 
     def list_fallbacks(self, node: Node) -> Mapping[str, object]:
+        """Return by field the SDKs' defaults that matter for this block. Those of blank fields are shown."""
         return {}
 
     def describe_fallbacks(self, node: Node) -> str:
@@ -61,6 +63,7 @@ class BackoffBlock(Block):
     """What the retries of calls and of messages share."""
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
+        """Refuse a newly chosen strategy that contradicts the listed delays."""
         strategy, delays = node["strategy"], node["delays_ms"]
         is_chosen_now = (
             strategy.stored != node.stored.strategy and node["base_delay_ms"].stored == node.stored.base_delay_ms
@@ -82,6 +85,7 @@ class RetryBlock(PolicyBlock, BackoffBlock):
     question_template = "document/blocks/retry_question.html"
 
     def find_follower(self, node: Node) -> Node:
+        """Retries decide how long the total timeout has to be, so its repairs are offered beside them."""
         assert node.parent
         return node.parent["timeouts"]
 
@@ -94,6 +98,7 @@ class RetryBlock(PolicyBlock, BackoffBlock):
         return {**fallbacks, **node.stored.list_assumptions()}
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
+        """Also tell the author which statuses a typed range, such as 5xx, has become."""
         remarks = super().complete(node, record, names)
         listed = node["retry_on_statuses"]
         if not listed.problem and statuses.has_range(listed.typed or ""):
@@ -127,7 +132,7 @@ class TimeoutsBlock(PolicyBlock):
     fallbacks_template = "document/blocks/unsigned_timeouts.html"
 
     def describe_fallbacks(self, node: Node) -> str:
-        """A service either keeps its own timeouts or takes the SDK's, so the record can name no number."""
+        """Say which timeouts are blank. No default is named, since a service may keep its own or take the SDK's."""
         unsigned = [name.removesuffix("_ms") for name in FALLBACK_TIMEOUTS_MS if getattr(node.stored, name) is None]
         if not unsigned or node.contract is None or not node.contract.stored.traits.is_call:
             return ""
@@ -142,6 +147,7 @@ class OperationSettingsBlock(PolicyBlock):
         return find_graphql_names(node).graphql_title or super().name_item(node)
 
     def complete(self, node: Node, record: DesignRecord, names: Names) -> list[str]:
+        """Give an operation that was just marked as not idempotent zero retries, unless it states a number."""
         safety.follow_answer(node)
         return []
 

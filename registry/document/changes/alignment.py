@@ -74,6 +74,7 @@ def _match_with_fewest_edits(old: Sequence[str], new: Sequence[str], budget: Bud
     """Find the shortest edit script with Myers' algorithm. Return no matches if it is too long."""
     if not old or not new:
         return []
+    # By diagonal (the position in `old` minus that in `new`), the furthest position in `old` so far.
     reach = {1: 0}
     steps = []
     for edits in range(min(MAX_EDITS, len(old) + len(new)) + 1):

@@ -1,4 +1,8 @@
-"""Finds the change that causes each effect of a verdict, and each thing that gets worse."""
+"""Finds the change that causes each effect of a verdict, and each thing that gets worse.
+
+An effect says whether a change breaks the other side. A consequence says whether a property of the design, such as the
+longest duration of a call, gets better or worse.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,7 @@
-"""The changes of a compared document in a few words each, with their verdicts and effects, the worst first."""
+"""The changes of a compared document in a few words each, with their verdicts and effects, the worst first.
+
+An effect says whether a change breaks the other side. A loss is a consequence that makes the design worse.
+"""
 
 import re
 from collections import defaultdict
@@ -117,7 +120,10 @@ def add_older_changes(changes: list[ListedChange], older: list[ListedChange], ve
 
 
 def _sort(changes: list[ListedChange]) -> list[ListedChange]:
-    """A new address for calls comes first, because no verdict can tell whose server that is."""
+    """Sort by rating and group, with production first.
+
+    A new address for calls comes first, because no verdict can tell whose server that is.
+    """
 
     def rank(change: ListedChange) -> tuple[bool, int, int, bool]:
         is_elsewhere = "prod" not in change.place.lower()
@@ -178,7 +184,9 @@ def _list_shared_losses(consequences: list[Consequence]) -> list[ListedChange]:
 def _take_in_copies(
     described: list[ListedChange], changes: dict[Node, ListedChange], view: DocumentView
 ) -> list[ListedChange]:
-    """The record follows its API description. Move each such change to the effect that reaches its operation."""
+    """Make the record's copies of a change in its API description followers of that change in `described`. They are
+    removed from `changes`.
+    """
     if not described:
         return []
     positions: dict[str, int] = {}
@@ -195,7 +203,10 @@ def _take_in_copies(
 
 
 def _find_leaders(nodes: list[Node]) -> dict[Node, Node]:
-    """A reference follows its name, and an answer ends when its place gets a value or is removed."""
+    """Map each change that only follows from another to that one.
+
+    A reference follows its name, and an answer ends when its place gets a value or is removed.
+    """
     compared = [node for node in nodes if isinstance(node, ComparedNode)]
     decisions = {node for node in compared if not node.followed_address and not node.moved_from}
     names = {node.earlier_address: node for node in decisions if node.earlier_address}

@@ -33,6 +33,7 @@ _CELLS_THAT_NAME_THINGS = ("team", "contact", "dead_letter", "consumer_groups", 
 
 
 def takes_answer(node: Node) -> bool:
+    """Whether an answer such as "not known" may stand in place of this value."""
     if node.parent is None or node.spec.name == node.parent.spec.inner.KEY or _WITHOUT_ANSWERS.match(node.pattern):
         return False
     if node.parent.index is None or node.parent.is_block or node.spec.kind == "code":
@@ -79,6 +80,7 @@ def parse_answer(node: Node, text: str) -> Answer | None:
 
 
 def _is_no_value(node: Node, text: str) -> bool:
+    """Whether the text is clearly meant as words, such as "3 business days", and not as a mistyped value."""
     if node.spec.name == "idempotency_header":
         return " " in text
     is_served = ".policy." in node.pattern or ".retry." in node.pattern

@@ -110,9 +110,11 @@ class _Reader:
         self.headings, self.roles = table.headings, table.roles
         self.sections: list[_Section] = []
         self.titles: dict[int, str] = {}
+        """By row, the titles since the last field."""
         self.body_start = table.heading_number or 0
         self.has_ranges = False
         self.sheet_sums: Counter[str] = Counter()
+        """The sum of each column of positions so far, by which a row with totals is recognized."""
         self.flags: dict[tuple[int, str], dict[str, bool]] = {}
 
     def read_column(self, row: Row) -> None:
@@ -208,7 +210,10 @@ class _Reader:
         return False
 
     def _is_total(self, index: int, cells: dict[str, str], positions: dict[str, str]) -> bool:
-        """Neither name nor sum is enough: a trailer has a field called Total, and a field may fill half a line."""
+        """Whether the row only adds up those above it.
+
+        Neither name nor sum is enough: a trailer has a field called Total, and a field may fill half a line.
+        """
         if not self.sections or (cells["name"] and cells.get("type")) or UNUSED_NAME.fullmatch(cells["name"]):
             return False
         section, numbers = self.sections[-1], _read_numbers(positions)
@@ -250,6 +255,7 @@ class _Reader:
         return {"start": start, "length": end - start + 1}
 
     def _find_start_before(self, end: int, cells: dict[str, str]) -> int:
+        """Return the start of a field that only states its end: after the previous field, or 1 in a new record type."""
         if not self.sections or cells.get("record_type", "") not in ("", self.sections[-1].title):
             return 1
         last = self.sections[-1].fields[-1]
@@ -381,7 +387,10 @@ class _Reader:
 
 
 def _describe_groups(fields: list[dict[str, Any]]) -> list[str]:
-    """Indentation doesn't survive pasting, so only the lengths can hint at a group above its parts."""
+    """Return a remark on fields that may only group the next ones.
+
+    Indentation doesn't survive pasting, so only the lengths can hint at a group above its parts.
+    """
     names = []
     for index, plain in enumerate(fields):
         sums = list(accumulate(part["length"] or 0 for part in fields[index + 1 : index + 1 + MAX_PARTS]))

@@ -120,6 +120,7 @@ class Table:
             self.require_answers("Check which row has the headings.")
 
     def require_answers(self, doubt: str) -> None:
+        """Raise UnclearTable with this doubt, unless the person has already assigned the columns."""
         if not self.answers:
             raise self.ask(doubt)
 

@@ -77,6 +77,7 @@ class Drawing:
 
     @property
     def is_asked_for(self) -> bool:
+        """Whether the record is of a kind that needs this block, so that a draft shows its blanks."""
         record = self.view.record
         match self.node.block.asked_for:
             case "calls":
@@ -132,6 +133,7 @@ class Drawing:
         return self.shows_everything or has_findings or self._is_wished()
 
     def _is_wished(self) -> bool:
+        """Whether the page's address asks to unfold this block."""
         node = self.node
         for wish in self.view.unfolded:
             if wish in ("all", node.id, node.id.rpartition(".")[0]) or wish.startswith(node.pointer):

@@ -18,6 +18,7 @@ from registry.document.nodes import Node
 from registry.document.pickers import SAFE_TO_REPEAT
 
 _NAMES_WITH_EFFECTS = ("path", "delays_ms", "idempotency_header")
+"""Fields from which other values are derived when they are saved."""
 
 
 @cache
@@ -44,7 +45,7 @@ def _iter_values(node: Node) -> Iterator[Node]:
 
 
 def describe_field(node: Node) -> dict[str, Any]:
-    """Leaves out what is empty. The label lacks that of the row, which the page has."""
+    """Return the facts about a field's control, without empty ones. The page adds a row's label to the field's."""
     spec = node.spec
     label = node.label_in_block
     if node.parent and node.parent.index is not None:
@@ -60,7 +61,9 @@ def describe_field(node: Node) -> dict[str, Any]:
         "kind": "choice" if node.pattern == SAFE_TO_REPEAT else spec.kind,
         "choices": choices,
         "answers": answers.list_choices(node),
+        # Whether "not known" and the like may be typed in place of a value.
         "takesAnswer": answers.takes_answer(node),
+        # Whether the author's own words may replace the value. The script then offers "Save it as text".
         "takesWords": answers.takes_words(node),
         "unit": spec.unit,
         "isQuantity": spec.quantity is not None,

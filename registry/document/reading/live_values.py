@@ -46,6 +46,8 @@ def load_differences(integration: Integration, record: DesignRecord, content_has
         if release.revision_id != integration.in_force_id and release.content_hash != content_hash:
             version = "{major}.{minor}".format_map(vars(release))
             behind.setdefault(version, []).append(release.environment)
+            # An older version is live here. Only mark what an override has changed, and, while the version in force is
+            # live nowhere, what differs between that and the shown record.
             marked: dict[str, Path] = {}
             if release.override_id:
                 marked |= _select_differing(paths, release.settings, compile_settings(release.revision.record, slug))
@@ -62,6 +64,7 @@ def load_differences(integration: Integration, record: DesignRecord, content_has
 
 
 def _select_differing(paths: dict[str, Path], served: Any, designed: Any) -> dict[str, Path]:
+    """Return the paths at which two sets of settings differ, unless `served` lacks the contract or topic."""
     differing = {}
     for address, path in paths.items():
         is_served = path[0] == "tracing" or _look_up(served, path[:2]) is not None

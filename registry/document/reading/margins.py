@@ -28,6 +28,8 @@ def render_margin(canvas: Canvas) -> SafeString:
     view, address = drawing.view, drawing.node.address
     if drawing.node in view.folded_contracts:
         return _count_remarks(view, address)
+    # A finding that a value is missing isn't repeated beside its blank, unless it is a warning. For an error, the place
+    # is listed in `needed`.
     findings, needed = [], []
     lacks_events = False
     for node, finding in _list_findings(drawing):

@@ -1,4 +1,7 @@
-"""Draws the policies that only keep unlisted writes from being retried as one line. An import may add 200 of them."""
+"""Draws the policies that only keep unlisted writes from being retried as one line. An import may add 200 of them.
+
+Such a policy is a guard. An unlisted write is one that the API has, and the contract's operations don't.
+"""
 
 from django.utils.html import format_html
 from django.utils.safestring import SafeString

@@ -78,15 +78,16 @@ def schema_table(schema: str | None) -> properties.Table:
 def schema_rows(table: properties.Table) -> SafeString:
     """Return the rows of such a table. A large record has thousands, which a template renders slowly."""
     has_description = table.has_details
-    return SafeString("\n".join(_render_schema_row(row, has_words=has_description) for row in table.rows))
+    return SafeString("\n".join(_render_schema_row(row, has_description=has_description) for row in table.rows))
 
 
-def _render_schema_row(row: properties.Row, *, has_words: bool) -> str:
+def _render_schema_row(row: properties.Row, *, has_description: bool) -> str:
+    # A "way" is no property, but one of the schema's alternatives, as under `oneOf`.
     start = '<tr class="way">' if row.is_way else "<tr>"
     required = ' <span class="tag">required</span>' if row.is_required else ""
     name = f'<th scope="row" class="is-depth-{row.depth}"><span class="mono">{escape(row.name)}</span>{required}</th>'
     allowed = row.range and f'<span class="small">{escape(upper_first(row.range))}</span>'
-    description = f"<td>{escape(row.doc)}{allowed}</td>" if has_words else ""
+    description = f"<td>{escape(row.doc)}{allowed}</td>" if has_description else ""
     return f"{start}{name}\n<td>{escape(row.type)}</td>\n{description}</tr>"
 
 

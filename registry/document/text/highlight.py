@@ -10,6 +10,7 @@ from pydantic_core import from_json, to_json
 from registry.support import exact_json
 
 MAX_HIGHLIGHTED_LENGTH = 40_000
+# The groups are named like their CSS classes: key, string, comment, word and number.
 _TOKENS = re.compile(
     r"""(?=["/#a-z\d-])(?:(?P<k>"(?:[^"\\\n]++|\\.)*+"(?=\s*:))"""
     r"""|(?P<s>"(?:[^"\\\n]++|\\.)*+")"""
