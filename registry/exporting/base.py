@@ -30,6 +30,7 @@ class Exporter:
     name: str
     label: str
     use: str
+    """What the format is good for, as a sentence for users."""
     ending: str
     media_type: str
     write: Callable[[DesignRecord, Cover], str | bytes]

@@ -85,8 +85,10 @@ class Link:
     service: Service
     publishes: bool
     lines: tuple[str, ...]
+    """The label of its arrow: the names of events, or a consumer group."""
     contract: Contract | None = None
     is_stated: bool = True
+    """False for a reader that the record only implies."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -344,7 +346,7 @@ def _group_by_dead_letter(channels: list[Channel]) -> list[Channel]:
 
 
 def _choose_group(users: TopicUsers, reader: str) -> tuple[str, ...]:
-    """The only reader has a group of any name."""
+    """Return the reader's consumer group as a label, if it has one. The only reader has a group of any name."""
     groups = [group for group, system in users.systems_by_group.items() if system == reader]
     if len(users.readers) == 1:
         groups += users.systems_by_group

@@ -9,6 +9,7 @@ from .svg_text import Text, escape_xml, format_coord, format_coords, render_path
 Shape = Literal["box", "store", "queue", "files", "pill"]
 Point = tuple[float, float]
 
+# All in pixels. The first three are font sizes, and LINE is the height of a line of text.
 TITLE = 13.0
 DETAIL = 12.0
 LABEL = 11.0
@@ -21,6 +22,7 @@ HEADER = 40.0
 MARGIN = 2.0
 ROW_HEIGHT = 62.0
 TRACK = 9.0
+"""The distance between lines that turn beside the same box."""
 CORNER_RADIUS = 6.0
 
 
@@ -118,7 +120,7 @@ class Box:
 
 @dataclass(frozen=True, slots=True)
 class Edge:
-    """A line with an arrowhead at its end, and labels above and below its widest gap."""
+    """A line with an arrowhead at its end."""
 
     points: tuple[Point, ...]
     css: str = ""

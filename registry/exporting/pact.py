@@ -173,11 +173,12 @@ def _load_outline(text: str | None) -> dict[str, Any] | None:
 
 
 def _is_expected(schema: Any) -> bool:
-    """Pact demands each field that it is given, with one type."""
+    """Whether a field goes into the expected body. Pact demands each field that it is given, with one type."""
     return isinstance(schema, dict) and isinstance(schema.get("type"), str) and not schema.get(OPTIONAL)
 
 
 def _expect_outline(schema: dict[str, Any], path: str) -> Expectation:
+    """Return a sample body for an outline, with its rules. `path` is its place in the body, as Pact writes it."""
     rules = dict(BY_TYPE)
     content: Any
     if schema["type"] == "object":

@@ -34,6 +34,7 @@ ZONES = {
     "provider": ("provider retry", "provider breaker", "provider", "store"),
 }
 LIMITS = {"consumer": (116.0, 180.0), "provider": (116.0, 180.0), "middle": (120.0, 260.0), "store": (84.0, 140.0)}
+"""The least and the greatest width of each column."""
 MIN_GAP, MAX_GAP = 38.0, 180.0
 SHAPES: dict[str, Shape] = {"gateway": "box", "exchange": "queue", "files": "files"}
 DEAD_LETTER_HEIGHT = 46.0
@@ -105,8 +106,11 @@ class _Drawing:
         self.grid = Grid(columns, ZONES)
         self.strands: list[_Strand] = []
         self.failing: dict[str, list[str]] = {}
+        """By dead-letter queue, the keys of the channels that feed it."""
         self.alerting: list[tuple[str, Contract]] = []
+        """The key of each breaker's box, with its contract."""
         self.neighbors: list[Call] = []
+        """The calls between two systems on the same side."""
         self.label_svgs: list[str] = []
         self.bend_counts: Counter[float] = Counter()
         self._place_calls()
@@ -387,6 +391,7 @@ class _Drawing:
         return min(2 + TRACK * self.bend_counts[x], 20.0)
 
     def _get_port(self, box: Box, y: float) -> float:
+        """Return the height at which a line from `y` meets a box that doesn't reach that far."""
         return box.bottom - 12 if y > box.bottom else box.y + 12
 
     def _add_labels(self, strand: _Strand, gap: int, y: float) -> None:

@@ -96,6 +96,7 @@ def _choose_columns(boxes: dict[str, Box], lines: list[Line], max_count: int) ->
 
 
 def _rate_line(span: int) -> float:
+    """Return the cost of a line that goes this many columns to the right."""
     if span == 0:
         return LOOP_COST
     return span if span > 0 else BACKWARD_COST - span
@@ -129,6 +130,7 @@ def _trace_lines(
 ) -> dict[str, list[Point]]:
     """Lines of one kind share the point where they leave a side of a box, and another where they arrive."""
     sides = {}
+    # A side is 1 for the right and -1 for the left. Each side of a box has a port for each end and kind of line.
     ports = defaultdict(set)
     for line in lines:
         span = middles[line["end"]][0] - middles[line["start"]][0]

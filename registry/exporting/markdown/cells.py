@@ -52,7 +52,9 @@ def escape_heading(value: Any) -> RawMarkdown:
 
 
 def escape_words(value: Any, pattern: str) -> RawMarkdown:
-    """Escape `pattern` in a value, so that they are not read as part of the sentence around it."""
+    """Escape a value, and write the first letter of each match as an entity, so that an import doesn't take the match
+    for a part of the sentence around it.
+    """
     return RawMarkdown(re.sub(pattern, lambda match: f"&#{ord(match[0][0])};{match[0][1:]}", escape(value)))
 
 

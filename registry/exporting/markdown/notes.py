@@ -27,6 +27,7 @@ class ChapterEnd:
 
 
 Piece = str | BlockEnd | ChapterEnd
+"""Text of the document, or a mark that `insert_notes` replaces with the notes that belong there."""
 
 
 def locate_items[Item: Part](parts: Sequence[Item], pointer: str) -> list[tuple[Item, str]]:

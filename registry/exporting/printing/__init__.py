@@ -1,1 +1,1 @@
-"""Typesets the page of a record as PDF and Word. Its chapters come from the console, through the cover."""
+"""Typesets the page of a record as PDF and Word. Its chapters come from `registry.document`, through the cover."""

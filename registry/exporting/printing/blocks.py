@@ -19,6 +19,7 @@ class Run(NamedTuple):
 
 Cell = list[Run]
 PORTRAIT_MM, SIDEWAYS_MM = (178, 225), (265, 150)
+"""The width and height of the room on a page."""
 LINE_LENGTH, LINE_HEIGHT_MM = 100, 5
 TABLE_FONT_PT = 8.5
 PAIR_WIDTHS = [0.28, 0.72]

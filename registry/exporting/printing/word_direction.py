@@ -8,6 +8,7 @@ from docx.document import Document
 from docx.oxml import OxmlElement
 from docx.oxml.ns import qn
 
+# The scripts that run from right to left, such as Hebrew and Arabic.
 _LETTERS = "\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc"
 _STARTS_AT_RIGHT = re.compile(rf"[\W\d_]*[{_LETTERS}]")
 _OTHER_WORDS = re.compile(rf"([^\W\d_{_LETTERS}](?:[^{_LETTERS}]*[^\W{_LETTERS}])?)")
