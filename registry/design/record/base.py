@@ -39,6 +39,7 @@ _UNPRINTABLE = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff]")
 class Trait(Enum):
     """What the declaration of a field says beyond its JSON Schema."""
 
+    # `plain_field` sets the first. The others come from `is_wording` and `describes` of `optional_field`.
     PLAIN = auto()
     WORDING = auto()
     DESCRIPTIVE = auto()
@@ -127,7 +128,7 @@ def optional_field(
 
 
 def plain_field(example: str, *, is_wording: bool = False, **meaning: Unpack[MeaningArguments]) -> Any:
-    """Declare a text that a design document has as a line of its own: its label, and the text as it is."""
+    """Declare an optional text that a design document has as a line of its own: its label, and the text as it is."""
     field = optional_field(example, is_wording=is_wording, **meaning)
     field.metadata.append(Trait.PLAIN)
     return field

@@ -69,16 +69,21 @@ class Shift(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class DueRule:
+    """A parsed deadline: either times of day, or a delay after the run."""
+
     text: str
     """The one spelling that is stored."""
     clocks: tuple[timedelta, ...] = ()
+    """The times of day, each as the time since midnight."""
     zone: str = ""
     shift: Shift | None = None
+    """How many days after the run's day the file is due."""
     weekday: int | None = None
     delay: timedelta | None = None
 
     @property
     def is_for_each_run(self) -> bool:
+        """Whether each run has its own deadline, as with a delay or with several times of day."""
         return len(self.clocks) != 1
 
     @property
@@ -94,7 +99,7 @@ class DueRule:
 
     @property
     def zone_key(self) -> str:
-        """In the time zone database, fixed offsets have the opposite sign."""
+        """The zone's name for `ZoneInfo`. In the time zone database, fixed offsets have the opposite sign."""
         return re.sub(r"^UTC([+-]\d+)", lambda match: f"Etc/GMT{-int(match[1]):+}", self.zone)
 
 
@@ -193,6 +198,7 @@ def _parse_clock(hour_text: str, minute_text: str, half: str) -> tuple[int, int]
 
 
 def _parse_shift(match: re.Match[str]) -> Shift:
+    # Banks write T+1 for the next business day.
     if match["trade"]:
         return Shift(int(match["trade"].replace(" ", "")), "business day")
     unit = re.sub(BUSINESS_DAY, "business day", match["single"] or match["unit"]).removeprefix("calendar ")

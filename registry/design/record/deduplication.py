@@ -1,4 +1,7 @@
-"""Section 4.4 of the document: how a message handled twice takes effect once."""
+"""Section 4.4 of the document: how a message handled twice takes effect once.
+
+A `plain_field` is an `optional_field` that a design document has as a line of its own, with the text unchanged.
+"""
 
 from typing import ClassVar, Literal
 

@@ -66,6 +66,7 @@ def replace_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecor
 
 
 def is_empty_place(record: DesignRecord, pointer: str) -> bool:
+    """Whether the record has this place, and no value there."""
     try:
         return dump(pointers.resolve(record, pointer)) in (None, {}, [])
     except KeyError, ValueError:

@@ -70,11 +70,12 @@ class ErrorRow(Part):
 
 
 def find_row(rows: tuple[ErrorRow, ...], status: int) -> ErrorRow | None:
-    """Exact rows take precedence over ranges."""
+    """Return the row that covers a status. Exact rows take precedence over ranges."""
     return min((row for row in rows if row.covers(status)), key=lambda row: row.status != str(status), default=None)
 
 
 def choose_rows(rows: tuple[ErrorRow, ...], retried_statuses: tuple[int, ...]) -> tuple[ErrorRow, ...]:
+    """Return one row for each status: of several, the one whose action repeats a call least."""
     by_status: dict[str | int, list[ErrorRow]] = defaultdict(list)
     for index, row in enumerate(rows):
         by_status[row.status or index].append(row)
@@ -89,6 +90,7 @@ def choose_rows(rows: tuple[ErrorRow, ...], retried_statuses: tuple[int, ...]) -
 
 
 def _rank_repeats(row: ErrorRow, retried_statuses: tuple[int, ...]) -> int:
+    """Return how readily a row repeats a call, from 0 for never to 5 for a retry that it asks for."""
     if row.action in FORBID_RETRY:
         return 1 if row.action == "skip_as_duplicate" else 0
     if row.action in ASK_FOR_RETRY:

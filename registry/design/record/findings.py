@@ -66,7 +66,7 @@ class Finding:
     further_paths: tuple[str, ...] = ()
     """If it stands for many equal findings: the places of the others."""
     subject: str = field(default="", compare=False)
-    """The name with which the message begins, if the rule says the same about other things."""
+    """The name with which the message begins, if it has one. Findings that only differ in it can be merged."""
 
     @property
     def section(self) -> str:

@@ -27,6 +27,7 @@ def list_caller_error_codes(contract: Contract) -> list[str]:
 
 
 def counts_as_refused(contract: Contract, row: ErrorRow) -> bool:
+    """Whether the row is about a GraphQL response with status 200 that denies access."""
     return contract.is_graphql and row.covers(200) and row.code in REFUSAL_CODES
 
 

@@ -65,7 +65,10 @@ def format_choice(value: str) -> str:
 
 
 def name_protocol(protocol: str | None, own_name: str | None) -> str:
-    """A name that remains after another protocol was chosen doesn't count."""
+    """Return the display name of a protocol. `own_name` is the contract's `protocol_name`.
+
+    A name that remains after another protocol was chosen doesn't count.
+    """
     if protocol == "other" and own_name:
         return own_name
     return format_choice(protocol or "")

@@ -43,6 +43,7 @@ class Compared:
 
 
 Impact = Breaks | Compared | Literal["harmless", "not_compared"]
+"""What a change does to the other side: it breaks it, a comparer decides, it is harmless, or nobody can tell."""
 
 
 @dataclass(frozen=True, slots=True)

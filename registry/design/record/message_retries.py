@@ -9,7 +9,7 @@ from .topics import MessageRetry, Topic
 
 
 def list_retried_topics(record: DesignRecord) -> list[Topic]:
-    """Return those that state a number of retries, which may be 0."""
+    """Return the topics that state a number of retries, which may be 0."""
     return [topic for topic in record.topics if topic.retry.max_retries is not None]
 
 
@@ -56,7 +56,7 @@ def describe_order(record: DesignRecord, topic: Topic) -> str:
 
 
 def list_new_order_sentences(before: DesignRecord | None, record: DesignRecord) -> dict[str, str]:
-    """Return those that the signers haven't signed yet, by topic."""
+    """Return the sentences of `describe_order` that the earlier version `before` doesn't have, by topic."""
     signed = {topic.name: describe_order(before, topic) for topic in list_retried_topics(before)} if before else {}
     sentences = {topic.name or "": describe_order(record, topic) for topic in list_retried_topics(record)}
     return {name: sentence for name, sentence in sentences.items() if sentence and sentence != signed.get(name)}

@@ -1,4 +1,7 @@
-"""Connects the policies of operations with the operations of their contract."""
+"""Connects the policies of operations with the operations of their contract.
+
+`overrides` is one operation's policy, whose values replace those of the contract.
+"""
 
 import re
 from urllib.parse import quote, urlsplit

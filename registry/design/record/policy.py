@@ -41,7 +41,7 @@ class Backoff(Part):
         return self.strategy == "explicit" or (self.base_delay_ms is None and bool(self.delays_ms))
 
     def fit_delays_ms(self) -> tuple[int, ...]:
-        """One listed delay per retry: the list is shortened, or continued as the strategy says."""
+        """Return one listed delay per retry: the list is shortened, or continued as the strategy says."""
         delays = list(self.delays_ms)
         while delays and len(delays) < (self.max_retries or 0):
             delays.append(int(min(delays[-1] * self._compute_listed_growth(), Number(DAY_MS))))

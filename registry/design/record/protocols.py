@@ -14,6 +14,8 @@ _AMQP_SCHEMES = ("amqps", "amqp", *_HTTP_SCHEMES)
 
 @dataclass(frozen=True, kw_only=True)
 class Traits:
+    """What one protocol has. It is a row of the table `PROTOCOLS`, and these fields are the columns."""
+
     schemes: tuple[str, ...]
     """Those of its base URLs, the usual one first. Empty if it has no base URLs."""
     operation: Literal["route", "method", "graphql", "frame", "message", "file", "unread"]
@@ -37,6 +39,7 @@ class Traits:
 
     @property
     def is_unread(self) -> bool:
+        """Whether the registry can't read the protocol's definition, as for SOAP."""
         return self.operation == "unread"
 
     @property
@@ -119,7 +122,7 @@ SCHEMES = sorted(set(chain.from_iterable(traits.schemes for traits in PROTOCOLS.
 
 
 def get_traits(protocol: str | None) -> Traits:
-    """Nothing is claimed to be applied for a contract that names no protocol."""
+    """Return a protocol's traits. For a contract that names none, the SDKs aren't claimed to apply anything."""
     return PROTOCOLS.get(protocol or "", _NOT_STATED)
 
 

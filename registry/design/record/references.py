@@ -1,4 +1,8 @@
-"""Finds the values that name a system or a topic, or are a system's address, by what their fields declare."""
+"""Finds the values that name a system or a topic, or are a system's address, by what their fields declare.
+
+*Address* has two meanings here. `Reference.address` is a place in the record, by positions. The address *of a system*
+is a value, such as its URL.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -11,6 +15,7 @@ from .documents import get_part_type
 from .meanings import Meaning
 
 Mark = Literal["names_system", "refers_to", "address_of"]
+"""An attribute of `Meaning`. A field has the mark if its declaration sets that attribute."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,6 +27,7 @@ class Reference:
     parts: tuple[Part, ...]
     """From the record down to the part that has the field."""
     address: str
+    """Its place by positions, such as `contracts.0.provider`."""
     pointer: str
 
     @property
@@ -39,6 +45,7 @@ class Reference:
 
 
 def list_references(record: DesignRecord, mark: Mark) -> list[Reference]:
+    """Return the stated values of all fields with this mark."""
     return list(_iter_references((record,), mark, "", ""))
 
 
@@ -77,11 +84,15 @@ def _takes_slugs(part: type[Part], field: str) -> bool:
 
 
 def list_address_owners(record: DesignRecord, address: Reference) -> list[str]:
-    """Return the systems of its row that an address belongs to. If the row names none, it is the party on that side."""
+    """Return the systems that an address, such as a URL, belongs to.
+
+    Its row, such as its contract or event, names them. If the row names none, they are the parties on that side.
+    """
     role = address.meaning.address_of
     if role == "step" and "://" not in address.text:
         # An action without a host fits another service too.
         return []
+    # Only the items of lists have a `KEY`, so this is the outermost item around the value.
     row = next(part for part in address.parts if part.KEY)
     names = _iter_references((row,), "names_system", "", "")
     owners = [name.text for name in names if name.meaning.names_system == role]

@@ -11,19 +11,26 @@ UNSAFE_METHODS = ("POST", "PATCH")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Call:
-    """A call, with the answers that its settings give. gRPC, GraphQL and SOAP send each call as a POST."""
+    """A call, with what its settings say about repeating it. gRPC, GraphQL and SOAP send each call as a POST."""
 
     protocol: str | None
     method: str
     contract: bool | None
+    """Whether the contract is stated to be idempotent. None if nothing is stated."""
     operation: bool | None = None
+    """The same for the operation. A no always takes precedence over the contract, and so does a yes outside GraphQL."""
     has_key: bool
+    """Whether the call carries an idempotency key."""
     is_query: bool | None = None
     """Only for a client that reads GraphQL: whether the request is certainly a query."""
 
 
 def is_repeated(call: Call, failure: str = "status", *, was_redirected: bool = False) -> bool:
-    """Whether an SDK sends the call again after a failure that the settings retry."""
+    """Whether an SDK sends the call again after a failure that the settings retry.
+
+    `failure` is "429", "refused" for a refused connection, or any other word. After those two, the provider has done
+    nothing, unless the call was redirected.
+    """
     is_grpc = call.protocol == "grpc"
     if not was_redirected and (failure == "429" or (failure == "refused" and not is_grpc)):
         return True
@@ -41,7 +48,11 @@ def is_repeated(call: Call, failure: str = "status", *, was_redirected: bool = F
 
 
 def build_call(contract: Contract, operation: Operation, own_policy: OperationPolicy | None = None) -> Call:
-    """An operation without a path stands for the calls that the contract doesn't list."""
+    """Return a call of this operation.
+
+    An operation without a path stands for the calls that the contract doesn't list.
+    """
+    # The answer to "Is this operation idempotent?", or None.
     answer = own_policy.idempotent if own_policy else None
     is_query = operation.graphql_type == "query" if contract.is_graphql else None
     if contract.ignores_paths_and_keys:
@@ -62,12 +73,16 @@ def build_call(contract: Contract, operation: Operation, own_policy: OperationPo
 
 
 def is_safe_by_nature(contract: Contract) -> bool:
+    """Whether the contract is stated to be idempotent by its nature, which means without a key."""
     if contract.ignores_paths_and_keys:
         return False
     return bool(contract.idempotent and contract.idempotent_by_nature and not contract.idempotency_header)
 
 
 def is_covered_by_nature(contract: Contract, operation: Operation) -> bool:
-    """Whether the contract's answer is served as that of this operation, which is where all SDKs look for it."""
+    """Whether this is a listed write of a contract that is safe by nature.
+
+    The live settings then mark the operation itself as idempotent, because that is where all SDKs look.
+    """
     is_listed_write = bool(operation.path) and operation.method in (None, *UNSAFE_METHODS)
     return is_listed_write and contract.protocol != "grpc" and is_safe_by_nature(contract)

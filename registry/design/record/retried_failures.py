@@ -49,10 +49,12 @@ def find_retried(contract: Contract, retry: Retry) -> RetriedFailures:
 def combine_retried(
     protocol: str | None, rows: tuple[ErrorRow, ...], listed_statuses: Iterable[int], *, on_network_errors: bool
 ) -> RetriedFailures:
+    """Return what is retried, given the rows of the error table and the statuses of the retry list."""
     listed = set(listed_statuses)
     if protocol != "grpc":
         return RetriedFailures(_select_retried(rows, listed), on_network_errors)
     rows = tuple(row.model_copy(update={"status": _translate_code(row)}) for row in rows)
+    # gRPC reports network errors, and what HTTP calls 502 and 408, by these two codes.
     if on_network_errors or 502 in listed:
         listed.add(UNAVAILABLE)
     if on_network_errors or 408 in listed:
@@ -87,6 +89,7 @@ def name_codes(statuses: Iterable[int]) -> list[str]:
 
 def name_ranges(statuses: Iterable[int]) -> list[str]:
     names = []
+    # Consecutive numbers have the same distance from their index.
     for _, neighbors in groupby(enumerate(sorted(statuses)), lambda pair: pair[1] - pair[0]):
         numbers = [str(status) for _, status in neighbors]
         names += numbers if len(numbers) <= MAX_LISTED_IN_A_ROW else [f"{numbers[0]}–{numbers[-1]}"]

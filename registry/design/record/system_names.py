@@ -1,4 +1,7 @@
-"""Which system a name in a record means. A saga's services, a topic's producer and its groups are free text."""
+"""Which system a name in a record means. A saga's services, a topic's producer and its groups are free text.
+
+A *spelling* is a slug or a lower-case name that such a text may stand for. A *group* is a consumer group.
+"""
 
 import re
 from collections import defaultdict
@@ -33,6 +36,7 @@ def list_spellings(name: str, *, is_group: bool = False) -> tuple[str, ...]:
 
 
 def spell(reference: Reference) -> tuple[str, ...]:
+    """Return the spellings of a name in the record."""
     if reference.is_slug:
         return (reference.text,)
     return list_spellings(reference.text, is_group=reference.meaning.names_system == "group")
@@ -70,6 +74,7 @@ class SystemNames:
         return self.find(reference.text)
 
     def find(self, name: str) -> str:
+        """Return the slug for a name, or "". A service of the topology stands for the first party on its side."""
         return self._find_spelled(list_spellings(name)) or self._slugs_by_service.get(name, "")
 
     def to_slug_or_text(self, name: str | None) -> str:
@@ -79,7 +84,10 @@ class SystemNames:
         return self.find(name) or name
 
     def find_for_group(self, group: str) -> str:
-        """Within a record, a part of the group's name is enough: prod.payment.refunds for payment-service."""
+        """Return the slug of a consumer group's system, or "".
+
+        Within a record, a part of the group's name is enough: prod.payment.refunds for payment-service.
+        """
         if slug := self.find(group):
             return slug
         spellings = list_spellings(group, is_group=True)

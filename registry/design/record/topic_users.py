@@ -15,7 +15,7 @@ class TopicUsers:
     writer: str
     readers: tuple[str, ...]
     are_readers_stated: bool
-    """If not, `readers` only may read it."""
+    """False if the record names no reader, so that `readers` is a guess."""
     events: tuple[Event, ...]
     systems_by_group: dict[str, str]
     """The system is "" for a group that isn't named like a reader."""
@@ -67,7 +67,7 @@ class TopicTracer:
         return TopicUsers(writer, readers, False, events, systems_by_group)
 
     def _find_only_topic(self, event: Event) -> str | None:
-        """An event that names no topic may have only one to travel on."""
+        """For an event that names no topic, return the only one that it can travel on, or None."""
         if event.webhook:
             return None
         if not self.topics:
@@ -93,7 +93,10 @@ class TopicTracer:
         return tuple(reader for reader in dict.fromkeys(readers) if reader != writer)
 
     def _list_other_parties(self, writer: str) -> tuple[str, ...]:
-        """A writer that is no party is taken to belong to the providers."""
+        """Return the parties that may read what the writer sends.
+
+        A writer that is no party is taken to belong to the providers.
+        """
         roles = {party.system: party.role for party in self.record.parties if party.system}
         if writer in roles:
             return tuple(system for system in roles if system != writer)

@@ -1,4 +1,4 @@
-"""What a WebSocket has."""
+"""The parts of a WebSocket's definition, which are its frames and close codes, and the two forms of its URL."""
 
 import re
 from typing import Annotated, ClassVar, Literal
@@ -60,7 +60,7 @@ class CloseCode(Part):
 
 
 def to_handshake_url(url: str) -> str:
-    """A WebSocket begins with an HTTP request to the same address. Other URLs stay as they are."""
+    """Return the HTTP address of the request that opens a WebSocket. Other URLs stay as they are."""
     return re.sub("^ws(s?://)", r"http\1", url)
 
 
