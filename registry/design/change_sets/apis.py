@@ -12,6 +12,8 @@ _OWN_MACHINE = re.compile(r"([a-z]+://)?(localhost|127\.)")
 
 @dataclass(kw_only=True)
 class ApiTraits:
+    """What an API is recognized by: the names, base URLs and routes that the contracts for it have."""
+
     provider: str
     protocol: str
     names: list[str]
@@ -37,6 +39,7 @@ class ApiTraits:
         signs = [
             other.names[0] in self.names,
             not set(self.urls).isdisjoint(other.urls),
+            # More than half of the shorter list is shared.
             2 * len(shared_routes) > min(len(self.routes), len(other.routes)),
         ]
         return signs.count(True)
@@ -67,11 +70,15 @@ def format_route(operation: Operation) -> str:
 
 
 def identify_route(operation: Operation) -> str:
-    """Consumers may give the parameters in a path different names."""
+    """Return an operation's route with {} for each parameter.
+
+    Consumers may give the parameters in a path different names.
+    """
     return _PARAMETER.sub("{}", format_route(operation))
 
 
 def find_operation_step(contract: Contract, route: str) -> str | None:
+    """Return the pointer's step, such as `[create-payment]`, of the operation with this route."""
     for step, operation in zip(pointers.list_item_steps(contract.operations), contract.operations, strict=True):
         if identify_route(operation) == route:
             return step

@@ -1,4 +1,7 @@
-"""Carries the change of one record over to another."""
+"""Carries the change of one record over to another.
+
+`before` and `after` are the source record around its change, and `target` is the record that gets the change.
+"""
 
 import re
 from dataclasses import dataclass, field
@@ -25,6 +28,7 @@ _CONSUMERS_OWN = (
 )
 """Even where two records agree on these, the author's new value may be right only for the author's."""
 _NEW_ROW = "[#0]"
+"""A pointer's step that matches no row, because positions begin at 1. An edit with it appends a row."""
 
 
 @dataclass(slots=True)
@@ -55,6 +59,7 @@ def copy_change(before: DesignRecord, after: DesignRecord, target: DesignRecord)
 
 
 def _add_edit(copy: Copy, change: Change, edit: Edit, target: DesignRecord) -> None:
+    """Add an edit, merged with the target's own value, and any doubt or question about it."""
     place = labels.format_path(edit.path.removesuffix(_NEW_ROW))
     try:
         stored = pointers.resolve(target, edit.path)
@@ -68,6 +73,7 @@ def _add_edit(copy: Copy, change: Change, edit: Edit, target: DesignRecord) -> N
             reason = f"The change of {place} isn't clear here: {unclear}."
             if not (edit.is_list and Edit(edit.path, own).is_typable):
                 raise DoesNotFit(reason) from None
+            # The author has to type this list.
             edit.value = ASKED
             copy.questions[edit.path] = reason
     copy.edits.append(edit)
@@ -108,6 +114,9 @@ def _add_order(copy: Copy, change: Change, before: DesignRecord, after: DesignRe
         # The preview applies the same edits, and names the problem.
         return
     rows, source_rows = _resolve_rows(edited, path), _resolve_rows(after, change.path)
+    # `match` maps the indexes of its second list to those of its first. `mine` leads from the changed source to the
+    # target's rows, and `origins` to the source before its change. So `base` has the target's rows in the source's old
+    # order, and the values of `mine` have them in its new order.
     mine = match(rows, source_rows)
     origins = match(_resolve_rows(before, change.was), source_rows)
     base = [mine[index] for index in sorted(origins, key=origins.__getitem__) if index in mine]
@@ -125,6 +134,7 @@ def _blank_to_none(plain: Any) -> Any:
 
 
 def _is_consumers_own(edit: Edit, target: DesignRecord) -> bool:
+    """Whether the edit sets a value that is usually different for each consumer."""
     steps = pointers.split(edit.path)
     if steps[0] == "parties" and len(steps) > 2:
         return bool(pointers.resolve(target, "".join(steps[:2])).role == "consumer")
@@ -194,6 +204,7 @@ def _translate(change: Change, before: DesignRecord, target: DesignRecord) -> st
 
 
 def _place_new_row(change: Change, path: str, step: str, target: DesignRecord) -> str:
+    """Return the pointer in the target for a row that the change adds. Raises DoesNotFit."""
     rows = _resolve_rows(target, path)
     if step.startswith("[#"):
         plain_rows: list[Any] = documents.dump(rows)
@@ -215,6 +226,7 @@ def _resolve_rows(record: DesignRecord, path: str) -> tuple[Any, ...]:
 
 
 def _find_contract(source: Contract, target: DesignRecord, field_path: str) -> str:
+    """Return the pointer of the target's contract for the same API. For a field of `_OF_ANY_API`, any may do."""
     contracts = ApiTraits.of(source).find_contracts(target)
     if not contracts and _OF_ANY_API.match(field_path):
         contracts = index_contracts(target)

@@ -28,7 +28,7 @@ class Edit:
     value: Any
     """Plain data. None removes what is there."""
     api: str = ""
-    """Edits that name the same API take the same answer."""
+    """Edits with the same text here are asked for once, and get the same typed value."""
     provider: str = ""
     is_order: bool = False
     """Whether the value lists the indexes of a list's rows, after the other edits, in their new order."""
@@ -40,6 +40,7 @@ class Edit:
 
     @property
     def is_typable(self) -> bool:
+        """Whether the value can be shown and corrected as one line of text."""
         if isinstance(self.value, list | tuple | None) and self.is_list:
             return not any("," in str(element) for element in self.value or ())
         return isinstance(self.value, str | int) and "\n" not in self.text
@@ -59,6 +60,7 @@ class Edit:
             return text
         if text == NO_ITEMS:
             return None
+        # `_convert` takes the type from an example, here a number or a text.
         return [_convert(word.strip(), [0 if spec.quantity else ""]) for word in text.split(",")]
 
     @property

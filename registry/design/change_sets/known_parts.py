@@ -17,6 +17,7 @@ from ..skeletons import Template
 from .provided import Api, UsedOperation
 
 Plain = dict[str, Any]
+# The fields that are taken over, for each kind of part.
 _OF_AUTHENTICATION = ("type", "second_type", "token_endpoint", "token_lifetime")
 _OF_DEFINITION = (
     "proto",
@@ -68,6 +69,7 @@ class KnownParts:
         users = [use.contract for operation in operations for use, _ in operation.copies] or copies
         contract = _agree(copies, ("protocol", "idempotency_header"))
         contract["name"] = _make_unique(f"{api.traits.provider[:90]}-api", self.contracts)
+        # It is only idempotent if all records that state this agree.
         if answers := {user.idempotent for user in users} - {None}:
             contract["idempotent"] = all(answers)
         contract["authentication"] = _agree([copy.authentication for copy in copies], _OF_AUTHENTICATION)
@@ -138,7 +140,10 @@ def _agree(copies: Iterable[Part], names: Iterable[str]) -> Plain:
 
 
 def _agree_on_rows(tables: list[tuple[Part, ...]], names: tuple[str, ...]) -> list[Plain]:
-    """A row that fewer than half of the tables have is taken for a consumer's own."""
+    """Return the rows that the tables share.
+
+    A row that fewer than half of the tables have is taken for a consumer's own.
+    """
     tables = [table for table in tables if table]
     rows_by_key: dict[str, list[Part]] = {}
     shared_keys = find_shared_keys(*tables)

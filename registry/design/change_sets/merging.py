@@ -1,4 +1,7 @@
-"""A three-way merge of one value: a list's items, a schema's properties, or the segments of a URL."""
+"""A three-way merge of one value: a list's items, a schema's properties, or the segments of a URL.
+
+`before` and `after` are the value in the source record around its change, and `own` is the target's value.
+"""
 
 import json
 import re
@@ -24,7 +27,7 @@ def is_unordered(spec: Spec | None) -> bool:
 
 
 def merge(spec: Spec, before: Any, after: Any, own: Any) -> Any:
-    """A value that has no parts is replaced."""
+    """Return `own` with the change applied. A value that has no parts is replaced. Raises Unclear."""
     if own in (before, after):
         return after
     if is_unordered(spec):
@@ -49,6 +52,7 @@ def _merge_url(before: str, after: str, own: str) -> str:
     matches = list(filter(None, map(_URL.fullmatch, (before, after, own))))
     if len(matches) < 3:
         raise Unclear("its address has another form")
+    # The parts are 0 scheme, 1 host, 2 port, 3 path, and 4 query or fragment. Scheme and port are replaced whole.
     merged = ""
     for number, (old, new, own_part) in enumerate(zip(*(match.groups() for match in matches), strict=True)):
         if old == new:
@@ -63,6 +67,7 @@ def _merge_url(before: str, after: str, own: str) -> str:
 def _merge_segments(before: str, after: str, own: str, separator: str) -> str:
     """`/v1` to `/v2` makes `/eu/v1` into `/eu/v2`."""
     old, new, segments = before.split(separator), after.split(separator), own.split(separator)
+    # Drop what both have at the start and at the end, which leaves the changed segments.
     for end in (0, -1):
         while old and new and old[end] == new[end]:
             del old[end], new[end]

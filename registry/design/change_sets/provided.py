@@ -42,6 +42,8 @@ class Use:
 
 @dataclass(slots=True)
 class Variant:
+    """One value of a fact, with the uses that state it. Equal values have the same `key`."""
+
     key: str
     value: Any
     text: str
@@ -49,7 +51,7 @@ class Variant:
 
     @property
     def words(self) -> str:
-        """`text` is how it is typed."""
+        """The value for readers, whereas `text` is how it is typed."""
         return f"{self.value:,}" if isinstance(self.value, int) else self.text
 
     @property
@@ -109,6 +111,7 @@ class UsedOperation:
 
     @property
     def unmarked_slugs(self) -> set[str]:
+        """The records that use the operation without stating a deprecation."""
         marked = {use.slug for use, operation in self.copies if operation.deprecation.is_stated}
         return {use.slug for use in self.users} - marked
 
@@ -124,7 +127,9 @@ class Load:
     limit: int | None
     """The lowest that a record states."""
     is_shared: bool
+    """Whether a record says that all consumers share the provider's limit."""
     is_over: bool
+    """Whether a stated limit is exceeded: by the total if it is shared, or else by that consumer's own load."""
 
 
 @dataclass
@@ -229,6 +234,7 @@ def _has_sibling(api: Api, use: Use) -> bool:
 
 
 def _iter_statements(use: Use) -> Iterator[tuple[str, str, str, Any]]:
+    """Yield what a contract says about its provider: the label, route and path of each `Fact`, and its value."""
     contract = use.contract
     shared_urls = ApiTraits.of(contract).urls
     for row in contract.base_urls:
@@ -251,7 +257,10 @@ def _iter_statements(use: Use) -> Iterator[tuple[str, str, str, Any]]:
 
 
 def _set_older_versions_apart(fact: Fact, uses: list[Use]) -> None:
-    """`uses` has the older versions of a record first."""
+    """Move what only older versions of a record say to `fact.outdated`.
+
+    `uses` has the older versions of a record first.
+    """
     stating = set().union(*(variant.uses for variant in fact.variants))
     newest_versions = {use.slug: use.version for use in uses if use in stating}
     for variant in fact.variants:

@@ -27,6 +27,7 @@ def replace_system(record: DesignRecord, names: SystemNames, old_slug: str, part
     addresses = list_addresses(record, names, [old_slug])
     for address in sorted(addresses, key=lambda address: not isinstance(address.parts[-1], BaseUrl)):
         if address.section != "parties":
+            # Without the section and the row's name, the same address has the same text in all records.
             place = "".join(pointers.split(address.pointer)[2:])
             copy.edits.append(Edit(address.pointer, ASKED, f"{place} {address.text}", new_slug))
     _offer_addresses_behind(copy, record, names, old_slug)
@@ -68,6 +69,7 @@ def _offer_addresses_behind(copy: Copy, record: DesignRecord, names: SystemNames
     passing = [
         name for name in names.references if (name.meaning.names_system, name.text) == ("middleware", middleware)
     ]
+    # `parts[0]` is the record, and `parts[1]` the contract.
     contracts = [name.parts[1] for name in passing]
     edited_paths = {edit.path for edit in copy.edits}
     for address in list_references(record, "address_of"):

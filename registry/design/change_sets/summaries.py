@@ -36,6 +36,7 @@ class Line(NamedTuple):
 
     @property
     def difference(self) -> list[str]:
+        """The lines of a unified diff, without its three header lines."""
         return list(difflib.unified_diff(self.before.split("\n"), self.after.split("\n"), lineterm=""))[3:]
 
 
@@ -117,7 +118,10 @@ def _list_lines(changes: list[Change], before: DesignRecord, after: DesignRecord
 
 
 def _iter_unmoved_urls(before: DesignRecord, after: DesignRecord) -> Iterator[str]:
-    """No line shows a URL that stays when its provider is replaced. Behind a gateway, that can be right."""
+    """Yield a warning for each address that stays although its system is replaced.
+
+    No line shows a URL that stays when its provider is replaced. Behind a gateway, that can be right.
+    """
     old_contracts = index_contracts(before)
     for path, contract in index_contracts(after).items():
         old = old_contracts.get(path)
@@ -170,7 +174,7 @@ def _format_party(party: Party) -> str:
 
 
 def _name_operations_by_route(lines: list[Line], contracts: tuple[Contract, ...]) -> list[Line]:
-    """Each consumer has its own name for an operation."""
+    """Put routes in place of the operations' names in the labels. Each consumer has its own name for an operation."""
     routes: dict[tuple[str | None, ...], str] = {}
     for contract in contracts:
         for operation in contract.operations:
