@@ -8,7 +8,10 @@ from .places import RecordNode
 
 
 def follow_places(before: Draft, after: Draft) -> Draft:
-    """An answer ends when its place gets a value or is deleted. The paragraph of a deleted block becomes a note."""
+    """Return the edited draft with its notes and answers pointing at the places that they were about before.
+
+    An answer ends when its place gets a value or is deleted. The paragraph of a deleted block becomes a titled note.
+    """
     earlier, record = before.record, after.record
     old_root, root = (
         RecordNode.from_record(earlier, before.identities),

@@ -13,8 +13,10 @@ from .renames import rename_systems
 def replace_parties(
     record: DesignRecord, new_parties: Sequence[dict[str, str]], catalog: Mapping[str, str]
 ) -> dict[str, Any]:
-    """Each takes the place of the first party with its role. The addresses and consumer groups of a replaced system
-    are left out, because services would otherwise call it, or take its messages.
+    """Return the record's document with new parties. Each takes the place of the first party with its role.
+
+    The addresses and consumer groups of a replaced system are left out, because services would otherwise call it, or
+    take its messages. `catalog` has the names of systems by their slugs.
     """
     parties = documents.dump(record).get("parties", [])
     roles = [party.get("role") for party in parties]
@@ -40,6 +42,7 @@ def replace_parties(
 
 
 def list_addresses(record: DesignRecord, names: SystemNames, systems: Collection[str]) -> list[Reference]:
+    """Return the values that are addresses of these systems, such as their URLs."""
     references = list_references(record, "address_of")
     return [
         address
@@ -54,7 +57,7 @@ def list_groups(names: SystemNames, systems: Collection[str]) -> list[Reference]
 
 
 def _leave_out(record: DesignRecord, reference: Reference) -> DesignRecord:
-    """A base URL's row is nothing without its address."""
+    """Return the record without this value. A base URL takes its whole row with it."""
     address, content = reference.address, None
     if isinstance(reference.parts[-1], BaseUrl):
         address = address.rpartition(".")[0]

@@ -75,7 +75,7 @@ def _fill_sides(before: DesignRecord, record: DesignRecord) -> DesignRecord:
 
 
 def _follow_event(record: DesignRecord, old_event: Event, event: Event) -> DesignRecord:
-    """An event's topic has a row, and its producer is the event's publisher."""
+    """Give an event's new topic a row, and make the event's publisher the producer of its topic."""
     if not event.topic:
         return record
     names = [topic.name for topic in record.topics]
@@ -93,7 +93,10 @@ def _follow_event(record: DesignRecord, old_event: Event, event: Event) -> Desig
 
 
 def _follow_delays(before: Backoff, retry: Backoff) -> Backoff:
-    """The list or the base delay applies, whichever was typed last. Choosing a strategy replaces neither."""
+    """Return the edited retries without the values that the edit has made obsolete.
+
+    The list or the base delay applies, whichever was typed last. Choosing a strategy replaces neither.
+    """
     if retry.delays_ms and retry.delays_ms != before.delays_ms:
         return _apply_typed_delays(retry)
     if retry.base_delay_ms not in (None, before.base_delay_ms) and retry.strategy != "explicit":
@@ -121,7 +124,7 @@ def _apply_typed_delays(retry: Backoff) -> Backoff:
 
 
 def fits_strategy(delays_ms: Sequence[int], strategy: str | None) -> bool:
-    """Exponential delays grow, though they may end at a maximum."""
+    """Whether the strategy could give these delays. Exponential delays grow, though they may end at a maximum."""
     if strategy == "fixed":
         return len(set(delays_ms)) <= 1
     if strategy == "exponential" and len(delays_ms) > 1:

@@ -37,9 +37,13 @@ def is_about_item(change: Change) -> bool:
 
 @dataclass(slots=True)
 class FlatDraft:
+    """A draft as two mappings, whose keys are the IDs of places, such as `contracts.~0.name`."""
+
     prefix: str
+    """That of its `Identities`."""
     values: dict[str, Any] = field(default_factory=dict)
     lists: dict[str, list[str]] = field(default_factory=dict)
+    """The identities of each list's items, in their order."""
 
     @classmethod
     def from_document(cls, document: dict[str, Any], identities: Identities) -> FlatDraft:
@@ -116,7 +120,10 @@ class FlatDraft:
         return changes
 
     def take_back(self, changes: Iterable[Change]) -> None:
-        """An item returns below the one that stood above it, or to its old position if that one is gone."""
+        """Undo changes.
+
+        An item returns below the one that stood above it, or to its old position if that one is gone.
+        """
         returning_items = []
         for change in changes:
             place, before = change["place"], change["before"]

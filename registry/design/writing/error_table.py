@@ -23,7 +23,10 @@ def describe_disagreement(contract: Contract, retry: Retry) -> str:
 
 
 def follow_list(contract: Contract, retry: Retry) -> Contract | None:
-    """Return the contract with other actions, or None if they agree already, or if a range would have to be split."""
+    """Return the contract with an error table that agrees with the retry list.
+
+    Return None if they agree already, or if a range would have to be split.
+    """
     if not describe_disagreement(contract, retry):
         return None
     listed = set(retry.retry_on_statuses)

@@ -1,4 +1,7 @@
-"""The few values without which no draft can be submitted. They can be given for many drafts at once."""
+"""The few values without which no draft can be submitted. They can be given for many drafts at once.
+
+Here, an *answer* is what a person has chosen for one of these values, and not the record's "not known".
+"""
 
 import copy
 from collections.abc import Mapping
@@ -12,6 +15,7 @@ from .deriving import find_system
 from .new_items import name_contract, start_contract
 
 EVENTS = "events"
+"""A further choice among the protocols, for an integration that has events and no contract."""
 _TYPES: dict[str, str] = {name: traits.usual_type or "" for name, traits in PROTOCOLS.items()}
 _TYPES[EVENTS] = "asynchronous"
 CHOICES = {

@@ -1,4 +1,4 @@
-"""A filler that gets a real name is a field, so that later changes to it are compared."""
+"""Fillers are the unused columns of a fixed-width file. One that gets a real name becomes an ordinary column."""
 
 from dataclasses import replace
 
@@ -9,6 +9,7 @@ from .places import RecordNode
 
 
 def unmark_renamed(before: Draft, after: Draft) -> Draft:
+    """Return the edited draft without the mark `filler` on renamed columns, so that later changes are compared."""
     old_names = {row.id: row.stored.name for row in _list_marked(before)}
     record = after.record
     for row in _list_marked(after):

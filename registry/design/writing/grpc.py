@@ -11,7 +11,7 @@ _METHOD_PATH = re.compile(r"/?([A-Za-z_][\w.]*/[A-Za-z_]\w*)", re.ASCII)
 
 
 def respell_grpc_address(address: str) -> str:
-    """Only schemes that say whether TLS is used have another spelling."""
+    """Turn tls:// and grpcs:// into https://, and tcp:// into http://. Other schemes don't say whether TLS is used."""
     scheme, separator, rest = address.strip().partition("://")
     if separator and scheme.lower() in _SCHEMES:
         return f"{_SCHEMES[scheme.lower()]}://{rest}"

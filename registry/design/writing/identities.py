@@ -10,6 +10,7 @@ from ..record import DesignRecord, addresses
 from ..record.base import Part, holds_parts
 
 MARK = "~"
+"""Begins each identity, which tells it from the name of a field in an ID such as `contracts.~0.name`."""
 IDENTITY = re.compile(r"~[\w-]{1,120}", re.ASCII)
 
 
@@ -34,6 +35,7 @@ class Identities:
     """Sets these numbers apart from those of a record that was replaced without its identities."""
 
     def get(self, place: str, length: int) -> list[str]:
+        """Return the identities of the items of the list at this place, which has `length` items."""
         if place in self.lists:
             return list(self.lists[place])
         return [f"{MARK}{self.prefix}{index}" for index in range(length)]

@@ -16,7 +16,10 @@ def describe_leftovers(before: DesignRecord, edited: DesignRecord) -> Iterator[s
 
 
 def _describe_old_names(before: DesignRecord, edited: DesignRecord) -> Iterator[str]:
-    """People's sentences aren't rewritten, because a name may also be an ordinary word."""
+    """Yield a sentence for each old name that a note still has.
+
+    People's sentences aren't rewritten, because a name may also be an ordinary word.
+    """
     for section in ("contracts", "events", "topics"):
         old_parts, parts = getattr(before, section), getattr(edited, section)
         if [part.name for part in old_parts] == [part.name for part in parts]:

@@ -32,7 +32,10 @@ def start_contract(record: DesignRecord, slug: str, protocol: str) -> dict[str, 
 
 
 def start_event(record: DesignRecord) -> dict[str, Any]:
-    """The roles of two parties say who publishes. Only a person says that an event has no envelope."""
+    """Return the values of a new event.
+
+    The roles of two parties say who publishes. Only a person says that an event has no envelope.
+    """
     event: dict[str, Any] = {}
     if record.events and record.events[-1].envelope == "cloudevents":
         event["envelope"] = "cloudevents"

@@ -68,7 +68,7 @@ class RecordNode:
 
     parent: Self | None
     identity = ""
-    """The ID of a list's item. A removed item has none."""
+    """The identity of a list's item, such as `~0`. A removed item has none."""
     identities = Identities()
 
     def __init__(self, spec: Spec, stored: Any, parent: Self | None = None, index: int | None = None) -> None:
@@ -77,6 +77,7 @@ class RecordNode:
         self.parent = parent
         self.index = index
         self.pattern: str = addresses.join(parent.pattern, spec.name if index is None else "*") if parent else ""
+        # For an item: its step in a pointer, such as `[payments]`.
         self.item_step = ""
         if parent:
             self.identities = parent.identities

@@ -12,6 +12,7 @@ from .places import RecordNode
 from .renames import follow_renames
 
 _REFERRED_TO_FIRST = ("parties", "topics", "contracts", "attachments")
+"""The sections that others refer to. Their renames are replayed first."""
 
 
 @dataclass(slots=True)
@@ -48,7 +49,10 @@ def _trace(effects: RenameEffects, after: DesignRecord, address: str, new: Any) 
 
 
 def _match(record: DesignRecord, after: DesignRecord, address: str, new: Sequence[Part]) -> dict[int, int]:
-    """An item with few values is also recognized if only its name differs, or if a reference has followed it."""
+    """Map the indexes of a list's new items to the old ones.
+
+    An item with few values is also recognized if only its name differs, or if a reference has followed it.
+    """
     old = addresses.get(record, address)
     origins = matching.match(old, new)
     key = new[0].KEY
@@ -65,6 +69,7 @@ def _match(record: DesignRecord, after: DesignRecord, address: str, new: Sequenc
 
 
 def _has_follower(record: DesignRecord, after: DesignRecord, address: str, name: str | None) -> bool:
+    """Whether `after` has a reference that would have followed if the item at `address` had got this name."""
     trial = RenameEffects(record)
     _apply(trial, address, name)
     for follower in trial.causes:

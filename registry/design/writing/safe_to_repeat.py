@@ -14,7 +14,7 @@ _POINTER = re.compile(r"(contracts\[[^\]]+\])\.idempotent")
 
 
 def parse_answer(text: str) -> str | None:
-    """Return an answer in its own spelling, or None. One ends in the header's name."""
+    """Return a typed answer in the spelling of the constants above, or None. `WITH_HEADER` has the name appended."""
     text = " ".join(text.split())
     if header := re.fullmatch(rf"{WITH_HEADER}([\w.-]{{1,100}})", text, re.IGNORECASE | re.ASCII):
         return WITH_HEADER + header[1]
@@ -22,7 +22,10 @@ def parse_answer(text: str) -> str | None:
 
 
 def read_answer(contract: Contract) -> str:
-    """A plain "yes" comes from a file, the API or an earlier release. With it, the SDKs don't repeat a POST."""
+    """Return the answer that a contract's values amount to, or "".
+
+    A plain "yes" comes from a file, the API or an earlier release. With it, the SDKs don't repeat a POST.
+    """
     if contract.ignores_paths_and_keys:
         return NO
     if not contract.idempotent:
@@ -33,7 +36,10 @@ def read_answer(contract: Contract) -> str:
 
 
 def give_answer(contract: Contract, answer: str) -> Contract:
-    """Return the contract with an answer, or with none for "". It takes back what a yes allowed."""
+    """Return the contract with an answer, or with none for "".
+
+    A no, or a yes that is withdrawn, also removes the operations' own permissions to be repeated.
+    """
     changes: dict[str, Any] = {
         "retries_only_queries": contract.retries_only_queries if answer == NO else None,
         "idempotent": answer != NO if answer else None,

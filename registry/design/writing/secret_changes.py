@@ -1,4 +1,7 @@
-"""Keeps keys out of a draft's history. They are cut out instead of masked, so that no undo can restore a mask."""
+"""Keeps keys out of a draft's history. They are cut out instead of masked, so that no undo can restore a mask.
+
+A *key* is any secret, such as a token. A *side* is the `before` or `after` of a `Change`, with its value in a list.
+"""
 
 from functools import partial
 from typing import Any
@@ -21,7 +24,7 @@ def remove_secrets(change: Change) -> Change:
 
 
 def clean_side(place: str, side: list[Any] | None) -> list[Any] | None:
-    """A value is absent if nothing valid remains of it."""
+    """Return the side without its secrets, or None if nothing valid remains of its value."""
     if side is None:
         return None
     plain = side[0]
