@@ -1,4 +1,7 @@
-"""Compares the ways to authenticate, and the addresses of servers."""
+"""Compares the ways to authenticate, and the addresses of servers.
+
+A *way* is a list of credentials that a call needs together. The empty way is a call without any.
+"""
 
 import itertools
 import re
@@ -72,6 +75,7 @@ def _follow_renames(old: Security, new: Security) -> Security:
 
 
 def _satisfies(offered: list[Credential], demanded: list[Credential]) -> bool:
+    """Whether a caller with the `offered` credentials meets the `demanded` ones."""
     return all(any(old.name == new.name and not _find_gap(old, new) for old in offered) for new in demanded)
 
 
@@ -135,7 +139,10 @@ def find_path_prefix(address: str) -> str:
 
 
 def compare_http_addresses(old: list[str], new: list[str], reaches: tuple[str, ...]) -> Iterator[Effect]:
-    """A description without servers means `/`, unless its authors just hadn't written the prefix down."""
+    """Compare the servers of an operation.
+
+    A description without servers means `/`, unless its authors just hadn't written the prefix down.
+    """
     if new and not old and all(map(find_path_prefix, new)):
         yield Effect("not_compared", "Address", f"/ is now {format_list(new)}", NEW_PREFIX, reaches)
     else:

@@ -1,4 +1,7 @@
-"""Finds the alternatives of `oneOf` or `anyOf` that may stand for another one, without trying each of them."""
+"""Finds the alternatives of `oneOf` or `anyOf` that may stand for another one, without trying each of them.
+
+A *form* is the shape of one alternative. A *tag* is a listed value of a required field, such as `"type": "card"`.
+"""
 
 from collections import Counter
 
@@ -49,6 +52,7 @@ def _list_tags(form: Shape, name: str, shapes: Shapes) -> list[str]:
 
 
 def measure_similarity(writer: Shape, reader: Shape) -> float:
+    """Return 3 for the same schema or the same listed values, or else less than 2, by the shared properties."""
     if writer.parts[:1] == reader.parts[:1] or (writer.values and writer.values == reader.values):
         return 3
     names = writer.properties.keys() | reader.properties.keys()

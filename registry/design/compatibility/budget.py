@@ -7,6 +7,7 @@ from contextvars import ContextVar
 MAX_STEPS = 1_500_000
 """A step takes a few microseconds."""
 TOO_COMPLEX = "The schema has too many combinations"
+# The list holds one number, so that it can be changed in place.
 _remaining: ContextVar[list[int] | None] = ContextVar("remaining steps", default=None)
 
 
@@ -24,7 +25,7 @@ def limit_work(steps: int = 0) -> Iterator[None]:
 
 
 def spend(steps: int = 1) -> None:
-    """Raises TooComplex."""
+    """Count steps against the current limit, if there is one. Raises TooComplex."""
     if remaining := _remaining.get():
         remaining[0] -= steps
         if remaining[0] < 0:

@@ -79,6 +79,7 @@ def compare_types(before: list[Shape], after: list[Shape], direction: Direction)
     what = f"is now {format_types(new)} instead of {format_types(old)}"
     if old ^ new == {"null"}:
         what = "can now be null" if "null" in new else "can no longer be null"
+    # Null can't be sent as text.
     unsent = {"null"} if direction.is_text else set()
     yield Difference(what, bool(old - new - unsent), bool(new - old - unsent), keywords=("type", "enum", "const"))
 
@@ -233,6 +234,7 @@ def _compare_steps(old: list[float], new: list[float]) -> Iterator[Difference]:
 
 
 def _implies_steps(steps: list[float], others: list[float]) -> bool:
+    """Whether each value that is a multiple of all `steps` is certain to be one of all `others` too."""
     return all(any(other and Fraction(str(step)) % Fraction(str(other)) == 0 for step in steps) for other in others)
 
 

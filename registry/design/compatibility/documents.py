@@ -64,7 +64,7 @@ class Document:
         return bool(re.search(r"^3\.[1-9]|/draft/20", str(version))) if version else None
 
     def find_target(self, reference: str) -> Any:
-        """Return the target of a reference for a rule that reads it."""
+        """Return the target of a reference, and mark it as read. `locate` leaves no mark."""
         target = self.locate(reference)
         self.mark_read(target)
         return target
@@ -99,7 +99,10 @@ class Document:
         return {schema["$id"].rstrip("#").rpartition("/")[2]: schema for schema in identified}
 
     def follow(self, value: Any) -> Any:
-        """Return what a value refers to, with the fields beside the reference. A broken reference stays as it is."""
+        """Return what a value refers to, with the fields beside the reference, and mark both as read.
+
+        A broken reference stays as it is.
+        """
         self.mark_read(value)
         for _ in range(MAX_REFERENCES_IN_A_ROW):
             reference = value.get("$ref") if isinstance(value, dict) else None
@@ -123,6 +126,7 @@ def as_list(value: Any) -> list[Any]:
 
 
 def has_effect(keyword: str) -> bool:
+    """Whether a keyword can matter to programs, unlike documentation and identifiers."""
     if keyword[:2] not in ("x-", "X-"):
         return keyword not in _WITHOUT_EFFECT
     return not _DOCUMENTING_EXTENSION.fullmatch(_WORD_BREAK.sub("-", keyword[:200]).lower())
@@ -142,6 +146,7 @@ def to_json(value: Any) -> str:
 
 def is_same(old: Any, new: Any, documents: tuple[Document, Document]) -> bool:
     """Whether two values are equal, with references followed and documentation ignored."""
+    # The flag says that an object's keys are names, such as those of properties, and not keywords.
     pending = [(old, new, False)]
     # The values are kept so that their IDs aren't used again.
     seen: dict[tuple[int, int], tuple[Any, Any]] = {}

@@ -13,6 +13,7 @@ VERDICTS: tuple[VerdictName, ...] = ("breaking", "not_compared", "harmless")
 """The verdicts, the worst first."""
 PLACEHOLDER = re.compile(r"\{([^}]*)\}")
 Mode = Literal["backward", "forward", "full"]
+"""An event's compatibility. Backward: new readers can read old events. Forward: the reverse. Full: both."""
 
 
 class Example(NamedTuple):
@@ -75,7 +76,9 @@ class Direction:
     """Who writes a value and who reads it while one side still has the old version."""
 
     is_new_reader: bool
+    """True if the new version reads what the old one writes, as for a request. False for the reverse."""
     reason: str
+    """Who can fail if a change breaks this direction."""
     unsent_keyword: str = ""
     """Properties with this keyword don't travel in this direction."""
     mode: Mode = "full"
@@ -84,6 +87,7 @@ class Direction:
 
     @property
     def is_call(self) -> bool:
+        """Whether the value belongs to a call or a webhook, and not to an event."""
         return self.mode == "full"
 
 

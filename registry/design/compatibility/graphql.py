@@ -82,6 +82,7 @@ def _compare_roots(old: GraphQLSchema, new: GraphQLSchema) -> Iterator[Effect]:
 def _compare_facts(
     coordinate: str, old: dict[str, Any], new: dict[str, Any], subject: str, reaches: tuple[str, ...]
 ) -> Iterator[Effect]:
+    """Judge the differences in what the library doesn't compare, such as directives."""
     if old.get("default") != new.get("default"):
         what = f"now has the default {new['default']}" if "default" in new else "no longer has a default"
         effect = Effect("breaking", subject, f"{coordinate} {what}", REASON, reaches)

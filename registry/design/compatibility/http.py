@@ -1,4 +1,8 @@
-"""Compares two HTTP APIs in the terms of OpenAPI 3."""
+"""Compares two HTTP APIs in the terms of OpenAPI 3.
+
+The comparison also marks the parts of both files, for the second pass of `accounting`. `mark_read` says that a rule
+judges a part's own keywords. `mark_settled` says that nothing in or below the part needs judging.
+"""
 
 import re
 from collections.abc import Iterator
@@ -27,6 +31,7 @@ _ORIGIN = re.compile(r"(?:[a-z]+:)?//[^/]*", re.IGNORECASE)
 _ENCODINGS = ("encoding", "itemEncoding", "prefixEncoding")
 _IGNORED_HEADERS = ("accept", "content-type", "authorization")
 """OpenAPI says to ignore parameters with these names."""
+# The keywords that the rules judge in each kind of object, with the types that they read.
 _OPERATION = (
     judge_as(object, "$ref operationId parameters callbacks")
     | judge_as(dict, "requestBody responses")
@@ -51,16 +56,17 @@ class HttpOperation:
     path: str
     """The path, or the name of a webhook."""
     value: dict[str, Any]
+    """The operation's object in OpenAPI 3."""
     parameters: list[dict[str, Any]]
     addresses: list[str]
     security: Security
     rest: dict[str, Any]
-    """What its path and its servers say, as far as no rule reads it."""
+    """The keywords of its path and its servers that no rule reads. A change in them is "not compared"."""
     is_webhook: bool = False
     parent: str = ""
     """For a callback, the operation that it belongs to."""
     originals: tuple[Any, ...] = ()
-    """The parts of the file that were converted to it."""
+    """The parts of the file that were converted to it, the operation's own object first."""
 
     @property
     def name(self) -> str:
@@ -68,6 +74,7 @@ class HttpOperation:
 
     @property
     def reaches(self) -> tuple[str, ...]:
+        """The operation that a change of this one affects: itself, or for a callback its parent."""
         return (self.parent or self.name,)
 
 
@@ -76,6 +83,7 @@ class HttpApi:
     document: Document
     operations: list[HttpOperation]
     rest: dict[str, Any]
+    """The keywords of the whole API that no rule reads."""
 
 
 def compare_http(old: HttpApi, new: HttpApi) -> Iterator[Effect]:
@@ -157,6 +165,11 @@ class _OperationComparer:
         return compare_rest((old, new), self.name, label, self.reaches, judged, self.documents)
 
     def _judge(self, what: str, direction: Direction, *, narrows: bool = False, widens: bool = False) -> Effect:
+        """Return the effect of a change that allows fewer values (`narrows`) or more (`widens`).
+
+        Fewer break if the new version reads what the old one writes, as for a request. More break in the other
+        direction.
+        """
         if narrows if direction.is_new_reader else widens:
             return Effect("breaking", self.name, what, direction.reason, self.reaches)
         return Effect("harmless", self.name, what, reaches=self.reaches)

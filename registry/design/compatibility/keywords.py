@@ -37,7 +37,9 @@ class Inner(NamedTuple):
     new: Shape
     step: str
     owner: str = ""
+    """The shared schema that declares the property."""
     is_negated: bool = False
+    """Whether the pair stands under `not`, which reverses its direction."""
 
 
 class KeywordComparer:
@@ -98,6 +100,7 @@ class KeywordComparer:
             yield from (difference._replace(field=name, owner=owner) for difference in differences)
 
     def _is_sent(self, shapes: Shapes, schemas: list[Any]) -> bool:
+        """Whether a property is declared and travels in this direction. If it doesn't travel, mark it as settled."""
         if schemas and shapes.build(schemas).has_flag(self.direction.unsent_keyword):
             shapes.document.mark_settled(*schemas)
             return False
@@ -201,7 +204,10 @@ class KeywordComparer:
 
 
 def _collect_rest(shape: Shape) -> dict[str, list[Any]]:
-    """References in it are compared as text, since each of thousands of schemas could lead to all others."""
+    """Return the keywords of a shape that no rule reads.
+
+    References in it are compared as text, since each of thousands of schemas could lead to all others.
+    """
     rests = [select_rest(part, _JUDGED) for part in shape.parts]
     rests += [select_rest(as_dict(holder), _DISCRIMINATOR) for holder in shape.get_all("discriminator")]
     by_keyword: dict[str, list[Any]] = {}

@@ -57,10 +57,12 @@ class Channel:
 
     address: str
     action: str
+    """What the application does: "send" or "receive"."""
     messages: list[Message]
     bindings: dict[str, Any] = field(default_factory=dict)
     parameters: list[Any] = field(default_factory=list)
     addresses: list[str] = field(default_factory=list)
+    """Those of its servers."""
     security: Security = field(default_factory=list)
     rest: dict[str, Any] = field(default_factory=dict)
     """What the channel, its operations and its servers say, as far as no rule reads it."""
@@ -71,6 +73,7 @@ class Channel:
 
     @property
     def reaches(self) -> tuple[str, ...]:
+        """What a change of the channel affects: its address, and the names of its messages."""
         return tuple(filter(None, (self.address, *(message.name for message in self.messages))))
 
 
@@ -85,6 +88,7 @@ def compare_messages(old: MessageApi, new: MessageApi) -> Iterator[Effect]:
     comparer = _MessageComparer(old.document, new.document)
     pairing = Pairing(old.channels, new.channels)
     pairing.match_by(lambda channel: (channel.address, channel.action))
+    # With the slash, `to_key` treats the address as a path, and ignores the names of its placeholders.
     pairing.match_by(lambda channel: (to_key(f"/{channel.address}"), channel.action))
     pairing.match_by(lambda channel: (to_key(f"/{channel.address}"), channel.action, frozenset(channel.reaches[1:])))
     for channel in pairing.removed:

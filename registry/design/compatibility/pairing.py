@@ -7,7 +7,10 @@ from .budget import spend
 
 
 class Pairing[Thing]:
-    """Each step pairs some of what is left, so nothing has two partners."""
+    """Pairs old things with new ones in several steps, each of which works on what the earlier ones have left.
+
+    `removed` and `added` begin as all old and all new things, and end as those without a partner.
+    """
 
     def __init__(self, old: Iterable[Thing], new: Iterable[Thing]) -> None:
         self.removed, self.added = list(old), list(new)
@@ -20,6 +23,7 @@ class Pairing[Thing]:
 
     def match_equal(self, is_equal: Callable[[Thing, Thing], bool]) -> None:
         for old in self.removed:
+            # Ten trials count as one step of the comparison's budget.
             spend(len(self.added) // 10)
             if (new := next((new for new in self.added if is_equal(old, new)), None)) is not None:
                 self._take([(old, new)])

@@ -33,7 +33,9 @@ MAX_OPTION_DEPTH = 20
 Harm = Literal[
     "bytes", "code", "missing", "narrower", "wider", "refused", "allowed", "none", "unknown", "undeclared", "unreadable"
 ]
-"""`code`: generated code or JSON changes. `missing`: that, and readers of the old schema get no value. `narrower` and
+"""What a change does. `_REASONS` explains most kinds.
+
+`code`: generated code or JSON changes. `missing`: that, and readers of the old schema get no value. `narrower` and
 `wider`: the new version holds fewer or more values. `refused` and `allowed`: its validation is stricter or looser.
 """
 _REASONS: dict[Harm, str] = {
@@ -156,7 +158,10 @@ class _ProtoComparer:
         yield from self._compare_files([*names, *self.old.methods])
 
     def _is_kept(self, name: str) -> bool:
-        """A file of another package that is no longer imported hasn't lost its declarations."""
+        """Whether the new version should still have this old declaration.
+
+        A file of another package that is no longer imported hasn't lost its declarations.
+        """
         file = self.old.files[name]
         return file.package == self.old.package or file.path in self.new_paths
 

@@ -1,4 +1,7 @@
-"""Finds the operations and events that lead to each type, without following each of them through all types."""
+"""Finds the operations and events that lead to each type, without following each of them through all types.
+
+`roots` has the types that each *user*, an operation or event, names directly. `list_inner` gives those in a type.
+"""
 
 import re
 from collections.abc import Callable, Hashable, Iterable, Mapping
@@ -27,6 +30,7 @@ class Reach[Node: Hashable]:
     def list_users(self, node: Node) -> tuple[str, ...]:
         bits = self._bits.get(node, 0)
         if bits not in self._users:
+            # In the reversed binary digits, the position of each 1 is the index of a user.
             self._users[bits] = tuple(self._names[bit.start()] for bit in re.finditer("1", f"{bits:b}"[::-1]))
         return self._users[bits]
 

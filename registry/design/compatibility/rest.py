@@ -1,5 +1,6 @@
-"""What no rule has read. Each part of a description names the keywords that its rules judge, and any difference in the
-rest is not compared. So a keyword has to be known to be harmless, but not to be noticed.
+"""Compares the *rest* of a part of a description: the keywords that none of its rules judges.
+
+Any difference there gets the verdict "not compared". So a keyword that nobody thought of can't pass as harmless.
 """
 
 from collections.abc import Iterator, Mapping
@@ -12,9 +13,11 @@ NO_RULE = "The registry has no rule for this keyword"
 Judged = Mapping[str, type | tuple[type, ...]]
 """Keywords with the types of value that their rules read. `maximum: "5"` is not judged."""
 _AS_WRITTEN = (Document({}), Document({}))
+"""Empty documents resolve no reference, so references are compared as text."""
 
 
 def judge_as(kind: type | tuple[type, ...], keywords: str) -> dict[str, type | tuple[type, ...]]:
+    """Return a `Judged` for keywords that are separated by spaces, and whose values have this type."""
     return dict.fromkeys(keywords.split(), kind)
 
 

@@ -27,6 +27,8 @@ MAX_EXAMPLE_DEPTH = 30
 
 @dataclass(eq=False, slots=True)
 class _Pair:
+    """An old and a new schema in one direction. `subject` and `path` name it in effects."""
+
     old: Shape
     new: Shape
     direction: Direction
@@ -226,6 +228,7 @@ class SchemaComparison:
         return next(filter(set(free).__contains__, candidates), None)
 
     def _is_safe(self, start: _Pair) -> bool:
+        """Whether nothing in or below a pair breaks or is unknown. It is a trial, which reports no effect."""
         if self._trial_depth == MAX_TRIAL_DEPTH:
             raise TooComplex
         self._trial_depth += 1

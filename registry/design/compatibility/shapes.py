@@ -24,6 +24,7 @@ _COMPOSITION = frozenset({"$ref", "$dynamicRef", "allOf"})
 _JSON_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
 
 Part = dict[str, Any]
+"""One schema object of the file. It has nothing to do with the parts of a record."""
 
 
 class Shape:

@@ -20,7 +20,7 @@ _LIMITS = frozenset(
 def compare_as_text(
     old: Shape, new: Shape, shapes: tuple[Shapes, Shapes], direction: Direction
 ) -> list[Difference | Inner]:
-    """Return nothing if the rules for JSON give the right verdict."""
+    """Return the differences of a value that travels as text, or nothing if the rules for JSON judge it rightly."""
     before, after = (
         [form for form in side.list_alternatives(shape) if form.types != {"null"}]
         for side, shape in zip(shapes, (old, new), strict=True)
@@ -30,6 +30,7 @@ def compare_as_text(
         return []
     what = f"is now {format_types(_join_types(after))} instead of {format_types(_join_types(before))}"
     if len(readers) == 1 and _takes_one_item(readers[0]):
+        # A single value also passes as a list of one. The flag selects the reader's side: 0 is old, and 1 is new.
         items = shapes[direction.is_new_reader].build(readers[0].get_all("items"))
         return [Difference(what), Inner(old, items, " ") if direction.is_new_reader else Inner(items, new, " ")]
     old_default, new_default = (list(map(_to_text, shape.get_all("default")[:1])) for shape in (old, new))
@@ -56,6 +57,7 @@ def _takes_one_item(reader: Shape) -> bool:
 
 
 def _reads(reader: Shape, writer: Shape) -> bool:
+    """Whether the reader is certain to accept each text that the writer can send."""
     written_texts, read_texts = _list_texts(writer), _list_texts(reader)
     if read_texts is not None:
         return written_texts is not None and written_texts <= read_texts

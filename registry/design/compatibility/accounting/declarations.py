@@ -17,6 +17,7 @@ _WORD = re.compile(r"\w+")
 
 
 def list_unjudged(old: Declarations, new: Declarations, effects: Iterable[Effect]) -> list[Effect]:
+    """Return a "not compared" for each changed member of a type in both versions that no effect names with its type."""
     words_by_word: dict[str, set[str]] = {}
     for effect in effects:
         words = set(_WORD.findall(f"{effect.subject} {effect.what}"))

@@ -54,6 +54,7 @@ class _Step(NamedTuple):
 
 
 def list_unjudged(old: Document, new: Document) -> Iterator[Effect]:
+    """Yield a "not compared" for each differing part that no rule has marked. Call it after the rules have run."""
     is_description = not as_dict(old.root).keys().isdisjoint({"openapi", "swagger", "asyncapi"})
     files = _File(old), _File(new)
     pending = [_Step(old.root, new.root, "file" if is_description else "value", "")]

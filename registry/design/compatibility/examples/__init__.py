@@ -33,6 +33,7 @@ class Level(NamedTuple):
     old: Shape
     new: Shape
     step: str = ""
+    """Such as `.name` for a property, `.*` for any other one, or `[0]` for an item."""
 
 
 class ExampleFinder:

@@ -18,6 +18,7 @@ from ..documents import Document, as_dict
 
 MAX_STEPS = 5_000
 STEP_COST = 5
+"""How many steps of the comparison's budget the check of one keyword takes."""
 INVALID_SCHEMA = (ArithmeticError, AttributeError, LookupError, TypeError, ValueError, re.error, UnknownType)
 TEXT_FORMATS = {"date-time": r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\S+", "uri": r"[a-zA-Z][\w+.-]*:\S*"}
 """The library needs further packages for these."""

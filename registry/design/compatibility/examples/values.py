@@ -14,6 +14,7 @@ MAX_DEPTH = 8
 MAX_SIZE = 1_100
 """The longest text or list that is made up."""
 OTHER_NAME = "other"
+"""A made-up name for a property that the schema doesn't declare."""
 KINDS = ("object", "string", "integer", "number", "boolean", "array", "null")
 TEXTS = {
     "date": "2026-01-31",
