@@ -13,7 +13,10 @@ from .wording import TERMS, list_annotated_places
 def find_affected_systems(
     before: DesignRecord | None, after: DesignRecord, catalog: Mapping[str, str], described: Collection[str] = ()
 ) -> set[str]:
-    """`described` are the sections whose API description has changed."""
+    """Return the slugs of the systems that a changed contract, event or saga step names in either version.
+
+    `catalog` has the names of systems by their slugs. `described` are the sections whose API description has changed.
+    """
     before = before or DesignRecord()
     changed_pointers = {*described, *list_annotated_places(before, after), *_list_reordered_steps(before, after)}
     for change in compare(before, after):

@@ -74,6 +74,8 @@ def find_impact(change: Change) -> Impact:
 
 
 class _Judge:
+    """Finds the effects of one change. A field's `on_change` gives the verdict, or names one of the `comparers`."""
+
     def __init__(self, old: DesignRecord, new: DesignRecord) -> None:
         self.old, self.new = old, new
         self.sources = SourceComparer()
@@ -147,12 +149,12 @@ class _Judge:
             yield Effect("breaking", topic, what, SECOND_MESSAGE, (topic, *names), "forward")
 
     def _judge_description_in_text(self, change: Change) -> Iterator[Effect]:
-        """Only notes and attachments describe some protocols."""
+        """A changed note or attachment is not compared if it may be a protocol's only definition, as for SOAP."""
         if any(contract.traits.is_unread for contract in self.old.contracts):
             yield _report_not_compared(change)
 
     def _judge_new_column(self, change: Change) -> Iterator[Effect]:
-        """Only some readers accept a further column."""
+        """A further column is not compared, because only some readers accept one."""
         old_contract = self._find_row(self.old, change.was or change.path)
         if old_contract and old_contract.definition.columns:
             yield _report_not_compared(change)
@@ -242,7 +244,7 @@ class _Judge:
 
 
 def _judge_column_description(change: Change) -> Iterator[Effect]:
-    """`judge_files` has taken those that may hold the layout."""
+    """A changed description counts as rewording. `judge_files` has already handled those that may hold a layout."""
     yield replace(_report_not_compared(change), is_rewording=True)
 
 

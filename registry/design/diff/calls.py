@@ -32,8 +32,10 @@ class Measure:
 
     what: str
     at: str
+    """The field or block below the policy, such as `timeouts.total_ms`."""
     show: Formatter
     more_is: Verdict = "neutral"
+    """How an increase is rated."""
     works_out: Calculation | None = None
     """Computes the number from several fields. By default it is the value of the field."""
 
@@ -56,7 +58,7 @@ def _compute_peak_load(policy: Policy) -> int | None:
 
 
 def _compute_worst_case(contract: Contract, policy: Policy) -> float | None:
-    """A connection stays open, so no timeout limits it."""
+    """Return the longest duration of a call. None for WebSockets and streams, which stay open."""
     if contract.traits.operation == "frame" or has_only_streams(contract):
         return None
     return policy.compute_longest_ms()
@@ -147,6 +149,7 @@ class Side:
 
     @property
     def overloads(self) -> bool:
+        """Whether the rate limit, with all retries, is more than the provider accepts."""
         load = _compute_peak_load(self.policy)
         accepted = self.policy.rate_limit.provider_requests_per_minute
         return load is not None and accepted is not None and load > accepted
@@ -239,6 +242,7 @@ def _assess_operation(old: Side, new: Side, names: tuple[str, str], about: str, 
 
 
 def _list_environments(old: Side, new: Side) -> list[str]:
+    """Return "" for the values that apply everywhere, and then the environments with values of their own."""
     names = [overrides.environment for side in (old, new) for overrides in side.contract.policy.environments]
     return ["", *dict.fromkeys(filter(None, names))]
 

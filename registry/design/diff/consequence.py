@@ -10,9 +10,11 @@ from ..record import base, labels
 from ..record.durations import format_seconds
 
 Verdict = Literal["better", "worse", "neutral"]
+"""The rating of a consequence. It is not the verdict on whether a change breaks the other side."""
 OPPOSITE: dict[Verdict, Verdict] = {"better": "worse", "worse": "better", "neutral": "neutral"}
 MAX_NAMED = 5
 NEVER = math.inf
+"""The time until something that doesn't happen, such as the opening of a breaker with too few calls."""
 NOT_STATED = "not stated"
 
 

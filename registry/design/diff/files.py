@@ -50,7 +50,10 @@ def _lacks_layout(contract: Contract) -> bool:
 
 
 def _iter_changed_layout_texts(old: DesignRecord, new: DesignRecord, changes: Sequence[Change]) -> Iterator[Change]:
-    """Beside a layout, a note's table can still hold a further record type."""
+    """Yield the changes of notes and attachments that may hold a layout.
+
+    Beside a layout, a note's table can still hold a further record type.
+    """
     contracts = (*old.contracts, *new.contracts)
     lacks_layout = any(map(_lacks_layout, contracts))
     has_positions = any(has_layout(contract.definition) for contract in contracts)
@@ -78,8 +81,9 @@ def _judge_without_layout(before: Contract, after: Contract, change: Change) -> 
 
 
 def _judge_layouts(before: Contract, after: Contract, changes: Sequence[Change]) -> EffectsByChange:
-    """Each difference is shown with one change of its row."""
+    """Return the differences of two layouts as effects. Each difference is shown with one change of its row."""
     effects: EffectsByChange = {(change.kind, change.path): [] for change in changes}
+    # In `contracts[x].definition.columns[y]`, the step with the index 4 is the column's.
     by_old_step, by_new_step = defaultdict(list), defaultdict(list)
     for change in changes:
         if change.kind == "moved":

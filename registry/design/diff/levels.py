@@ -61,6 +61,7 @@ def assess_levels(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
 
 def _assess_availability(old: str | None, new: str | None) -> Iterator[Consequence]:
     """Compare availability as allowed downtime, which is easier to understand than a percentage."""
+    # One percent of a day is 864,000 ms.
     downtimes = [None if percent is None else (100 - float(percent)) * 30 * 864_000 for percent in (old, new)]
     what = "maximum downtime in 30 days"
     path = "sla.availability_percent"

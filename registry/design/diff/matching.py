@@ -20,6 +20,7 @@ MAX_TRAIT_OCCURRENCES = 20
 MAX_CANDIDATES = 5
 
 Trait = tuple[str, Any]
+"""One value of an item, with the path of its field."""
 
 
 def match(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
@@ -269,6 +270,7 @@ def find_moved(pairs: Mapping[int, int]) -> set[int]:
 
 
 def find_longest_increasing(numbers: Sequence[int]) -> list[int]:
+    """Return the positions of a longest increasing subsequence, found by patience sorting."""
     ends: list[int] = []
     end_positions: list[int] = []
     predecessors: list[int] = []

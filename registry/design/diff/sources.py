@@ -39,6 +39,7 @@ class SourceComparer:
             yield from (replace(effect, subject=f"{subject} › {effect.subject}") for effect in effects)
 
     def _reserve(self, old: str, new: str) -> bool:
+        """Count two sources against `MAX_SOURCE_LENGTH`, once, and return whether they may still be compared."""
         if (old, new) not in self._paid_for:
             self._remaining -= len(old) + len(new)
             if self._remaining < 0:
@@ -49,7 +50,7 @@ class SourceComparer:
     def compare_body(
         self, old: str | None, new: str | None, directions: tuple[Direction, ...], subject: str, label: str
     ) -> Iterator[Effect]:
-        """A record may have left out the schema of a body that was always there."""
+        """Compare the JSON Schemas of a body. A record may have left out the schema of a body that was always there."""
         schema = f"the schema of the {label}" if label else "the schema"
         if new is None:
             yield Effect("breaking", subject, f"{schema} was removed", "Programs that rely on it can fail", (subject,))
@@ -91,6 +92,7 @@ def _report_too_long(subject: str) -> Effect:
 
 
 def _find_own_payload(event: Event) -> Payload | None:
+    """Return an event's Avro or Protobuf schema, or None if it has neither."""
     if event.avro_schema:
         parsed = schemas.read(event.avro_schema)
         return Payload("Avro", event.avro_schema if parsed.problem else parsed.value)

@@ -30,6 +30,7 @@ class Verdict:
 
     @property
     def name(self) -> VerdictName:
+        """The verdict itself, which is the worst of its effects."""
         return find_worst(self.effects)
 
     @property
@@ -54,6 +55,7 @@ class Verdict:
 
     @property
     def has_new_values(self) -> bool:
+        """Whether a change breaks because an enum has gained values."""
         return any(effect.reason == NEW_VALUE for effect in self._iterate_effects())
 
     @property
@@ -67,6 +69,7 @@ class Verdict:
         return any(effect.is_extended_example for effect in self.effects)
 
     def accept_extended_examples(self) -> Verdict:
+        """Return the verdict if it is harmless that examples of responses have gained fields."""
         return self._accept(lambda effect: effect.is_extended_example)
 
     def open_enums(self) -> Verdict:

@@ -20,8 +20,9 @@ _ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w
 
 
 def name_binding_change(before: DesignRecord, after: DesignRecord, *, frees_descriptive: bool) -> str:
-    """Say in a few words what binds in a change. Return "" if only wording differs, or descriptive fields if they
-    are free.
+    """Say in a few words what binds in a change, or return "" if only wording differs.
+
+    With `frees_descriptive`, changes of descriptive fields don't bind either.
     """
     if before == after:
         return "no text of the record has changed"

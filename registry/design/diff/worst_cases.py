@@ -34,4 +34,5 @@ def _compute_percent_reached_ms(breaker: CircuitBreaker, calls_per_minute: int |
     if calls_per_minute is not None and breaker.minimum_calls is not None:
         if calls_per_minute * breaker.window_seconds // 60 < breaker.minimum_calls:
             return NEVER
+    # That share of the window in ms: percent / 100 × seconds × 1,000.
     return breaker.failure_percent * breaker.window_seconds * 10
