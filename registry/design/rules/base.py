@@ -59,14 +59,17 @@ class Catalog:
     measured_loads: Mapping[tuple[str, str, str], int] = field(default_factory=dict, hash=False)
     """The usual calls per minute in production, by contract, consumer and provider."""
     requires_completeness: bool = True
+    """If not, the findings of checklist rules are only hints."""
     requires_details: bool = True
     """Whether a complete record also states what the template has no blank for."""
     allows_open_details: bool = False
+    """Whether the details of `adjusting/open_details.py` also go on the checklist, unless completeness is required."""
     handovers: frozenset[str] = frozenset()
     """Each as the system, the team that the record names, and the team that has its rights, with spaces between."""
     slug: str = ""
     """That of the record's integration, once it exists."""
     system_names: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """The name of each system by its slug."""
 
 
 @dataclass(frozen=True)
@@ -109,6 +112,7 @@ class Rule:
     title: str
     help: str
     part: str
+    """The names of the types of part that it checks."""
     check: Callable[..., Iterator[Any]]
     """Asked about a scope; of rules across integrations, about a landscape and one record in it."""
     is_checklist: bool = False
@@ -159,6 +163,7 @@ def merged_rule[P: Part](
     def register(check: Callable[[Scope[P]], MergedResults]) -> None:
         for position, (code, severity) in enumerate(severities.items()):
             entry = Rule(code, severity, title, extract_help(check), names, check, codes=tuple(severities))
+            # Only the first code is tied to the parts, so that the check runs once.
             add(entry, *(() if position else parts))
 
     return register

@@ -17,6 +17,7 @@ from .reusing import RuleFilter
 
 def check(record: DesignRecord, catalog: Catalog | None = None, *, reuses: bool = False) -> list[Finding]:
     """Everything the rules say about a record, in the document's order. `reuses` only makes the next check faster."""
+    # Each finding in the policy of an environment or operation has a twin: the same finding in the common policy.
     twins: dict[Finding, Finding | None] = {}
     with limit_validation() as budget:
         rule_filter = RuleFilter(record, budget) if reuses else None
@@ -54,6 +55,7 @@ def sort_findings(record: DesignRecord, findings: Iterable[Finding]) -> list[Fin
 
 
 def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Finding:
+    """Turn what a rule has yielded into a finding: perhaps a code, then path, message, fix, and any extras."""
     if rule.codes:
         rule, outcome = RULES[outcome[0]], outcome[1:]
     severity = next((extra for extra in outcome[3:] if isinstance(extra, Severity)), rule.severity)

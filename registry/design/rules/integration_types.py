@@ -4,12 +4,14 @@ from ..record import DesignRecord
 from ..record.findings import Severity
 
 TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_based": "F"}
+"""A letter for each type of integration. A check names the types that it applies to as a text, such as "SB"."""
 
 
 def fit_to_type(severity: Severity | None, types: str, record: DesignRecord) -> Severity | None:
-    """Return the severity of a check for these letters of `TYPES`, or None if it doesn't apply to the record.
+    """Return the severity that a check has for this record, or None if it doesn't apply.
 
-    What only the content calls for is a hint, so that a record that passed with its stated type still passes.
+    `types` has the letters of the types that the check is for. If the record states another type, but has the calls or
+    messages of one of these, the result is a hint. So a record that passed with its stated type still passes.
     """
     if record.overview.type and TYPES[record.overview.type] in types:
         return severity

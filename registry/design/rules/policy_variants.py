@@ -14,6 +14,8 @@ Layers = tuple[tuple[str, Part], ...]
 
 @dataclass(frozen=True, slots=True)
 class PolicyVariant:
+    """A copy of the record in which one contract has the policy of an environment, an operation or both."""
+
     label: str
     record: DesignRecord
     policy_pointer: str

@@ -25,6 +25,8 @@ class _ReadsContracts(Exception):
 
 
 class _HiddenContracts:
+    """Stands in for a record's contracts, and raises as soon as a rule reads them."""
+
     def _refuse(self, *_: object) -> NoReturn:
         raise _ReadsContracts
 
@@ -33,11 +35,12 @@ class _HiddenContracts:
 
 @lru_cache(maxsize=256)
 def _get_open_rules(digest: bytes, catalog: Catalog | None) -> OpenRules:
+    """Return the remembered dictionary for this contract and its record. It begins empty, and the caller fills it."""
     return {}
 
 
 class RuleFilter:
-    """For one check, whose scopes it gets in their order."""
+    """Skips the rules that a contract is known to pass. It serves one check, and gets its scopes in their order."""
 
     def __init__(self, record: DesignRecord, budget: Budget) -> None:
         self.budget = budget
@@ -46,7 +49,10 @@ class RuleFilter:
         self.open_rules: OpenRules = {}
 
     def drop_passed(self, rules: Iterable[Rule], scope: Scope[Part]) -> Iterator[Rule]:
-        """Run each rule before taking the next, so that the limits are spent in the order of a full check."""
+        """Yield the rules that have to run.
+
+        Run each rule before taking the next, so that the limits are spent in the order of a full check.
+        """
         if scope.contract is NO_CONTRACT:
             yield from rules
             return

@@ -19,6 +19,7 @@ def is_standard_metric(metric: Metric) -> bool:
 
 
 def to_metric_part(slug: str) -> str:
+    """Return an integration's slug as it stands in the name of a metric."""
     return slug[:80].replace("-", "_").replace(".", "_")
 
 

@@ -1,6 +1,9 @@
 """Chains of calls: who calls whom, and what one call at the top can come to below. A pure graph, safe with circles.
 
 A chain visits no system twice and has MAX_CHAIN_LENGTH calls at most.
+
+*Below* or *ahead* of a call are the calls that its provider makes, and *above* are those that reach its consumer. A
+call's *factor* is its number of attempts, and a chain's *product* is its factors multiplied.
 """
 
 import heapq
@@ -19,6 +22,7 @@ MAX_TRIMS = 50
 """Rounds of taking systems away that are on no circle; it only saves time."""
 LIMITLESS = 10**18
 Chain = tuple[Call, ...]
+# The stages of a chain in the search: it first grows at its end, then at its start, and is then complete.
 _FORWARD, _BACKWARD, _COMPLETE = range(3)
 _Partial = tuple[int, int, int, tuple[str, ...], int, Chain]
 """What it can still become, its stage and length, all negative for the heap; its systems, product and calls."""
@@ -32,6 +36,7 @@ class WorstChain:
     factors: tuple[int, ...]
     product: int
     is_exact: bool = True
+    """False if the search ran out of steps, so that a worse chain may exist."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,6 +174,7 @@ class Network:
         """
         endpoints = (call.consumer, call.provider)
         start: Chain = (call,)
+        # As an index, `ahead` selects the provider, and otherwise the consumer.
         seen, queue = {*endpoints}, deque([(endpoints[ahead], start)])
         while queue:
             system, chain = queue.popleft()

@@ -87,6 +87,7 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
     for call in facts.sync_calls:
         overruns = [overrun for network in landscape.networks if (overrun := _find_overrun(network, call))]
         if overruns:
+            # Report the environment in which the duration exceeds the timeout most.
             environment, timeout_ms, duration_ms, chain = max(
                 overruns, key=lambda candidate: candidate[2] - candidate[1]
             )
@@ -129,6 +130,7 @@ def check_chain_impatient(landscape: Landscape, facts: Facts) -> Iterator[Remark
             if duration_ms is not None and (callers := network.list_impatient_callers(call, below_ms=duration_ms)):
                 candidates.append((network.environment, duration_ms, callers))
         if candidates:
+            # Report the environment in which the duration exceeds the timeout of the least patient caller most.
             environment, duration_ms, callers = max(candidates, key=lambda candidate: candidate[1] - candidate[2][0][0])
             timeout_ms, route = callers[0]
             suffix = (

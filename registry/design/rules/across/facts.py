@@ -26,7 +26,7 @@ EVERYWHERE = ""
 
 @dataclass(frozen=True, slots=True)
 class Owner:
-    """The revision of an integration that says it."""
+    """The version of an integration that states a fact."""
 
     slug: str
     version: str = ""
@@ -40,6 +40,7 @@ class Numbers:
 
     attempts: int | None = None
     longest_ms: int | None = None
+    """The time of all attempts and delays together, without the total timeout."""
     total_ms: int | None = None
     requests_per_minute: int | None = None
     provider_requests_per_minute: int | None = None

@@ -1,4 +1,4 @@
-"""What a change comes to elsewhere: for those who call through it, share its providers, or name the same."""
+"""Says how a change affects other integrations: those that call through it, or share a provider, topic or event."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -22,6 +22,7 @@ class Impact:
 
     text: str
     verdict: str
+    """One of "better", "worse" and "neutral"."""
     others: tuple[RelatedPlace, ...] = ()
 
 

@@ -25,6 +25,7 @@ class Landscape:
         """Whether it has every integration that matters. If not, numbers are reported as lower bounds."""
         sync_calls = [call for call in calls if call.is_call]
         environments = sorted({name for call in sync_calls for name in call.environments})
+        # The first has the values that apply everywhere. One follows for each environment with values of its own.
         self.networks = [Network(sync_calls, name) for name in (EVERYWHERE, *environments)]
         self.topics: dict[str, list[Topic]] = defaultdict(list)
         self.events: dict[str, list[Event]] = defaultdict(list)

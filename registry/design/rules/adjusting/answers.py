@@ -1,4 +1,4 @@
-"""Answers in place of values."""
+"""Adjusts the findings about blanks for which the author has given an answer, such as "not known"."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
@@ -20,7 +20,7 @@ def apply_answers(findings: Iterable[Finding], record: DesignRecord) -> Iterator
 
 
 def _find_for(pointer: str, record: DesignRecord) -> Answer | None:
-    """Where there is no limit, nothing happens beyond it."""
+    """Return the answer for a place. The answer for a limit also covers what happens beyond that limit."""
     part, _, name = pointer.rpartition(".")
     if name in LIMITS_BY_ACTION and (answer := find_answer(record.answers, f"{part}.{LIMITS_BY_ACTION[name]}")):
         return answer

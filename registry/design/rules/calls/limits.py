@@ -108,6 +108,7 @@ def check_quota_below_load(scope: Scope[RateLimit]) -> RuleResults:
         (expected, "call", "Raise the quota, or correct the expected calls."),
         (scope.measured_load, "measured call", "Raise the quota."),
     ):
+        # Eight hours have 480 minutes.
         if quota is not None and load and quota < load * 480:
             usage = f"{format_count(load, noun)} a minute add up to {load * 480:,} in eight hours"
             yield "daily_quota", f"{usage}, more than the quota of {quota:,}.", fix

@@ -63,7 +63,7 @@ def excuse_signed_routes(findings: Iterable[Finding], record: DesignRecord, sign
 
 
 def _identify(route: AlertRoute) -> tuple[object, ...]:
-    """The escalation doesn't decide who gets what."""
+    """Return what makes two routes the same. The escalation doesn't decide who gets what."""
     return route.condition, route.channel, route.target, route.alerts
 
 
@@ -80,7 +80,10 @@ def _build_repair(path: str, meaning: Meaning) -> Repair:
 
 
 def _awaits_threshold(condition: str, monitoring: Monitoring) -> bool:
-    """That blank has a finding of its own, and filling it in changes what the words select."""
+    """Whether the words name a metric whose threshold is still blank.
+
+    That blank has a finding of its own, and filling it in changes what the words select.
+    """
     unfinished = [metric for metric in monitoring.metrics if metric.condition and metric.threshold is None]
     return any(find_signal(metric.name or "").words & split_words(condition) for metric in unfinished)
 

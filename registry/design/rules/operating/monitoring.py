@@ -23,6 +23,7 @@ KEY_METRICS = {
     "dead letters": ("AB", r"dlq|dead"),
     "consumer lag": ("AB", r"lag\b|lag_|_lag"),
 }
+"""For each key metric: the letters of the integration types that need it, and a pattern for its name."""
 
 _COMMON_WORDS = frozenset(
     {"service", "system", "engine", "worker", "gateway", "server", "client", "message", "messages", "event", "events"}

@@ -15,7 +15,9 @@ class Failure(NamedTuple):
 
     title: str
     types: str
+    """The letters of the integration types, such as "SB" for synchronous and bidirectional."""
     words: str
+    """A pattern that finds a scenario about it."""
     expected: str
 
 

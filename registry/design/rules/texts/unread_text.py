@@ -10,6 +10,7 @@ from ..base import MergedResults, Scope, merged_rule
 
 CODES = ("note-beside-blank", "note-contradicts")
 MAIN_FIELDS = {"retry": "max_retries", "circuit_breaker": "failure_percent", "timeouts": "read_ms"}
+"""For each part of a policy, the field that shows whether the part is stated at all."""
 MAX_QUOTATIONS = 3
 MAX_SOURCES = 4
 MAX_STATEMENTS = 100
@@ -71,6 +72,7 @@ def _quote(statements: Sequence[Statement]) -> str:
 
 
 def _differs(statement: Statement, policy: Policy) -> bool:
+    """Whether a statement may contradict the policy: it has a negation, or a number that the policy doesn't have."""
     is_turned_off = statement.subject == "retry" and policy.retry.max_retries == 0
     if _REFUSAL.search(statement.text) and not is_turned_off:
         return True
