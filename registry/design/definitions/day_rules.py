@@ -30,7 +30,10 @@ _MONTHS_IN = {"month": 1, "quarter": 3, "year": 12}
 
 
 def parse_basic(text: str, calendar: str) -> DayRule | None:
-    """Don't add a form here: it would give signed records deadlines that nobody asked for."""
+    """Return the rule for one of the basic forms, such as `daily` or `mondays`, or None.
+
+    Add new forms to `parse_extended`. One here would give signed records deadlines that nobody asked for.
+    """
     if re.fullmatch(r"daily|nightly|(?:every|each) (?:day|night)|", text):
         return lambda _: True
     if re.fullmatch(rf"{_EACH}(?:working |work|business )days?", text):
@@ -116,6 +119,8 @@ def _parse_place(words: str) -> int:
 
 
 def _is_at_place(places: set[int], is_counted: DayRule, period: str, day: date) -> bool:
+    """Whether the day has one of these places among the counted days of its period. The last has the place -1."""
+
     def identify_period(other: date) -> tuple[int, int]:
         return other.isocalendar()[:2] if period == "week" else (other.year, (other.month - 1) // _MONTHS_IN[period])
 

@@ -147,6 +147,7 @@ def _build_number(schema: dict[str, Any], *, is_integer: bool) -> int | float:
         start = min(maximum, 1)
     else:
         start = 1
+    # Round up to a multiple of the step.
     value = -(-start // step) * step
     if value == schema.get("exclusiveMinimum"):
         value += step

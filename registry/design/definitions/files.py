@@ -52,7 +52,11 @@ _WRAPPER_EXTENSIONS = ("gz", "zip", "bz2", "xz", "zst", "pgp", "gpg", "asc")
 @dataclass(frozen=True, slots=True)
 class FilePattern:
     parts: tuple[tuple[str, str], ...] = ()
-    """The kind and the text of each part."""
+    """The kind and the text of each part.
+
+    The kinds are `place` for {name} or <name>, `date` for a code such as %Y, `class` for [0-9], `any` for * and ?,
+    `loose` for a bracket without its partner, and `plain`.
+    """
     problems: tuple[tuple[str, str], ...] = ()
     """Problems, each with its fix."""
 
@@ -165,6 +169,7 @@ def _to_strftime(form: str) -> str:
 
 
 def has_date(pattern: str) -> bool:
+    # These are strftime's letters for the month, its name, the day of the year and the week.
     return not set(_compile_reader(pattern)[1]).isdisjoint("mbjV")
 
 

@@ -23,6 +23,7 @@ MAX_TOKENS = 600_000
 MAX_SELECTIONS = 2_000
 """The maximum number of fields and fragments in the operations of one text. Some rules compare them in pairs."""
 MAX_COMPARED = 200
+"""With more selections than this, the slow rule that compares fields in pairs is left out."""
 MAX_DEPTH = 60
 BUILT_IN = frozenset({"ID", "String", "Int", "Float", "Boolean"})
 APPSYNC_SCALARS = frozenset(

@@ -1,4 +1,8 @@
-"""Finds the type and the real name of a contract's GraphQL operations. Its source has what the record doesn't state."""
+"""Finds the type and the real name of a contract's GraphQL operations. Its source has what the record doesn't state.
+
+The *real name* is that in the GraphQL source, such as chargeCard. A record keeps it in `operation_id`, and has a slug
+such as charge-card as the `name`.
+"""
 
 import re
 from collections.abc import Iterable
@@ -49,7 +53,7 @@ def complete_operation(contract: Contract, operation: Operation) -> Operation:
 
 
 def list_source_types(contract: Contract, real_name: str | None) -> list[str]:
-    """A query and a mutation may have the same name."""
+    """Return the types that the source has for a real name. A query and a mutation may have the same name."""
     offered = _read_source(contract.definition.graphql or "").values()
     return [str(operation.graphql_type) for operation in offered if operation.operation_id == real_name]
 

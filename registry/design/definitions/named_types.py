@@ -22,9 +22,10 @@ class Node(NamedTuple):
 
 
 class NamedTypes:
-    """Imports resolve references, so types are recognized by their content.
+    """Builds the tables of several schemas, and collects their shared types in `tables`.
 
-    `file_names` has the names in the API description by their fields. Other types are named after their first use.
+    Imports resolve references, so types are recognized by their content. `file_names` has the names that the API
+    description gives to sets of fields. Other types are named after their first use.
     """
 
     def __init__(self, schemas: Iterable[str], file_names: Mapping[frozenset[str], str] | None = None) -> None:

@@ -43,15 +43,17 @@ _ALTERNATIVES = (("oneOf", "one of"), ("anyOf", "any of"))
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One row of the table. `depth` is the level of nesting. A `way` is one of several alternatives, not a property."""
+    """One row of the table. `depth` is the level of nesting."""
 
     name: str
     type: str
     is_required: bool = False
     range: str = ""
+    """The allowed values in words, such as "1 to 10"."""
     doc: str = ""
     depth: int = 0
     is_way: bool = False
+    """Whether the row heads one alternative of `oneOf` or `anyOf`, and is no property."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +85,8 @@ def build_table(text: str, max_rows: int = MAX_ROWS) -> Table:
 
 
 class _TableBuilder:
+    """Walks through a schema. `chain` has the references on the way to a row, so that a recursive type ends."""
+
     def __init__(self, schema: dict[str, Any]) -> None:
         self.schema = schema
         self.definitions = Definitions(schema)

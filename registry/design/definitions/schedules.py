@@ -70,12 +70,14 @@ class Schedule:
     problems: tuple[tuple[str, str], ...] = ()
     """Problems, each with its fix."""
     runs: tuple[NextTimes, ...] = ()
+    """One function for each series of times, which yields its next ones. Empty if the times aren't known."""
     has_all_runs: bool = False
     """False if a part has no known times, such as P1W, or names a second time zone, which isn't read."""
     is_extended: bool = False
     """Whether it has a rarer form, such as business days of a month. With a problem, it is taken for prose."""
     calendar: str = ""
     lacks_calendar: bool = False
+    """Whether it leaves out holidays although no calendar is named."""
     skips_holidays: bool = False
 
     def iter_times_after(self, start: datetime) -> Iterator[datetime]:

@@ -49,6 +49,7 @@ class Budget:
     nodes: int = MAX_TOTAL_NODES
     steps: int = MAX_TOTAL_STEPS
     affordable: dict[str, bool] = field(default_factory=dict)
+    """For each schema's text, whether it was still within the limit of nodes."""
     comparisons: dict[tuple[str, str, str], Comparison] = field(default_factory=dict)
     question_count: int = 0
     """How often an answer has depended on these limits."""
@@ -107,6 +108,7 @@ def reserve_nodes(text: str) -> bool:
         return True
     budget.question_count += 1
     if text not in budget.affordable:
+        # Each name in JSON has a colon, so this estimates their number without parsing.
         budget.nodes -= text.count(":")
         budget.affordable[text] = budget.nodes >= 0
     return budget.affordable[text]
@@ -158,6 +160,7 @@ def is_risky(pattern: str) -> bool:
     """Whether a pattern can take extremely long for some texts, because a repeated group contains repetitions or
     alternatives.
     """
+    # For each open group, and in `closed` for the one that has just ended: whether it has a repetition or a choice.
     groups = [False]
     closed = False
     for token in re.finditer(r"\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\(|\)|\||[*+]|\{\d*,?\d*\}|.", pattern, re.DOTALL):

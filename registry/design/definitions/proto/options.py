@@ -23,6 +23,7 @@ class OptionChecker:
         self.scope = scope
         self.symbols = symbols
         self.is_edition = is_edition
+        # The message that declares the options of this kind of declaration, such as google.protobuf.FieldOptions.
         self.holder = TARGETS[target][0]
 
     def check(self, options: Options) -> Iterator[Problem]:

@@ -46,6 +46,7 @@ class _Scanner:
         self.line_start = 0
         self.position = 0
         self.comment: list[str] = []
+        # The line breaks since the last token or comment. After a blank line, a comment belongs to no token.
         self.gap = 0
         while self.position < len(text):
             self._scan_next()

@@ -11,6 +11,7 @@ from .tree import Enum, Field, Message, ProtoFile, Scope
 Kind = Literal["package", "message", "enum", "value", "field", "extension", "oneof", "service", "method"]
 Node = Message | Enum | Field | None
 _HOLDERS = ("package", "message", "enum", "service")
+"""The kinds that contain further names."""
 _KIND_DESCRIPTIONS = {"extension": "a field", "value": "a value of an enum"}
 
 
