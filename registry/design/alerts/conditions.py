@@ -43,6 +43,8 @@ _KIND = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class Meaning:
+    """The alerts that the words of a condition name."""
+
     alerts: list[Alert]
     misquoted: Alert | None = None
     """One of `alerts` to which the words give another threshold, direction or delay than it has."""
@@ -95,6 +97,7 @@ def _select_named(phrase: re.Match[str], alerts: Sequence[Alert]) -> list[Alert]
 
 
 def _is_quoted_rightly(phrase: re.Match[str], alert: Alert) -> bool:
+    """Whether the direction, the delay and the threshold in the words are those of the alert, where they are given."""
     if alert.signal is _BREAKER and "open" in phrase["name"].split() and not alert.is_open_breaker:
         return False
     for word in (phrase["adjective"], phrase["direction"]):

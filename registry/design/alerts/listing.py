@@ -55,6 +55,7 @@ class Alert:
     """How many seconds the condition must last."""
     severity: str
     meaning: str
+    """The condition in words, such as "error rate above 5 %"."""
     scope: tuple[tuple[str, str], ...] = ()
     """The labels and values to which it is limited, such as one contract."""
     excluded: tuple[tuple[str, str], ...] = ()
@@ -168,6 +169,7 @@ def _split_by_delay(record: DesignRecord, alert: Alert) -> Iterator[Alert]:
 
 
 def _means_yes(condition: str, threshold: Decimal) -> bool:
+    """Whether the condition holds for 1 and not for 0, for a metric that has only these two values."""
     return threshold == {"equals": 1, "above": 0}.get(condition)
 
 

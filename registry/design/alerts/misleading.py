@@ -11,6 +11,8 @@ from .routes import select_alerts
 
 @dataclass(frozen=True, slots=True)
 class Mismatch:
+    """How the alerts that a route gets, `selected`, differ from those that its words name, `meaning`."""
+
     selected: tuple[Alert, ...]
     meaning: Meaning | None
     """None if the words aren't understood."""
@@ -46,7 +48,10 @@ class Mismatch:
 
 
 def find_mismatch(route: AlertRoute, alerts: Sequence[Alert], slug: str) -> Mismatch | None:
-    """A route without a channel sends nothing yet, and one without words claims nothing."""
+    """Return how a route misleads, or None.
+
+    A route without a channel sends nothing yet, and one without words claims nothing.
+    """
     if route.alerts or not route.condition or not route.channel:
         return None
     mismatch = Mismatch(select_alerts(route, alerts, slug), read_condition(route.condition, alerts))

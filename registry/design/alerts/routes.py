@@ -19,7 +19,10 @@ STOP_WORDS = frozenset({
     "the", "of", "in", "for", "than", "is", "a",
 })  # fmt: skip
 UNMISTAKABLE_KINDS = ("dlq_depth", "consumer_lag", "latency_p99_ms")
-"""A route about errors or a breaker means an outage, whichever alert reports that."""
+"""A route whose words match no alert gets all of them, unless the words name one of these signals.
+
+A route about errors or a breaker means an outage, whichever alert reports that.
+"""
 _WORD = re.compile(r"[^\W_]+")
 
 
@@ -37,6 +40,7 @@ class Route:
     escalation: str
     alerts: tuple[Alert, ...]
     has_list: bool = False
+    """Whether the record lists the route's alerts. Otherwise its words have selected them."""
 
     @property
     def receiver(self) -> str:
@@ -52,7 +56,7 @@ class Plan:
     routes: tuple[Route, ...]
     left_out: tuple[Omission, ...]
     unrouted: tuple[Omission, ...]
-    """Alert routes without a valid receiver."""
+    """The alert routes that have no valid receiver, or that get no alert."""
     idle_routes: tuple[AlertRoute, ...]
     """The routes that have a receiver and no list, and whose words select none of the alerts."""
 

@@ -1,4 +1,4 @@
-"""The metrics that a design record lists by the names of the template."""
+"""The kinds of metric that the registry knows, each recognized by the end of its name."""
 
 from dataclasses import dataclass
 from decimal import Decimal
