@@ -20,7 +20,9 @@ class Flow:
     consumer: str
     provider: str
     through: str = ""
+    """The gateway or other middleware between the two."""
     is_from_provider: bool = False
+    """Whether the data goes from the provider to the consumer, as an event does."""
 
     @property
     def source(self) -> str:

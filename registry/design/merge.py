@@ -1,4 +1,7 @@
-"""Merges two sets of changes to the same design record, field by field. Pure functions."""
+"""Merges two sets of changes to the same design record, field by field. Pure functions.
+
+`base` is the common origin of the two sides, `mine` and `theirs`.
+"""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -69,6 +72,7 @@ class _Merger:
         order = merge_order(_list_side(rows, 0), _list_side(rows, 1), _list_side(rows, 2))
         merged_parts: dict[_Positions, Part] = {}
         for row in order.preferred:
+            # An item is named as in theirs, or else as in mine, or else as in the base.
             step = next(steps[side][place] for side in (2, 1, 0) if (place := row[side]) is not None)
             base_item, my_item, their_item = (
                 _get_item(items, place) for items, place in zip((base, mine, theirs), row, strict=True)
@@ -102,6 +106,7 @@ def _list_names(parts: Sequence[Part]) -> list[str]:
 
 
 def _list_side(rows: list[_Positions], side: int) -> list[_Positions]:
+    """Return the items that one list has, in its order. `side` is 0 for the base, 1 for mine and 2 for theirs."""
     return sorted((row for row in rows if row[side] is not None), key=lambda row: row[side] or 0)
 
 

@@ -12,6 +12,8 @@ POSSIBLE_READER = "possible_reader"
 
 
 class Involvement(NamedTuple):
+    """One way in which a record involves a system, perhaps with another system that it needs."""
+
     section: str
     role: str
     system: str

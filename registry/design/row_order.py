@@ -1,4 +1,7 @@
-"""Merges the orders that two sides have given to the rows of one list."""
+"""Merges the orders that two sides have given to the rows of one list.
+
+`base` is the order that both began with. A *run* is a sequence of rows that only one side has.
+"""
 
 from collections.abc import Collection, Hashable, Sequence
 from dataclasses import dataclass
@@ -15,6 +18,7 @@ class MergedOrder[Row: Hashable]:
     mine: list[Row]
     theirs: list[Row]
     has_my_moves: bool
+    """Whether my side has changed the order of the rows that all three lists have."""
     is_disputed: bool
     """Whether `preferred` would undo an order that one side has decided."""
 
@@ -24,12 +28,12 @@ class MergedOrder[Row: Hashable]:
 
 
 def does_order_matter(spec: Spec, rows: Collection[Part]) -> bool:
-    """Positions decide the order of the fields that have them."""
+    """Whether the order of a list's rows means something. Positions decide the order of the fields that have them."""
     return spec.meaning.is_ordered and not all(isinstance(row, Column) and row.positions for row in rows)
 
 
 def merge_order[Row: Hashable](base: Sequence[Row], mine: Sequence[Row], theirs: Sequence[Row]) -> MergedOrder[Row]:
-    """A row that only one side has stays behind its predecessor."""
+    """Return the merged order as each side would have it. A row that only one side has stays behind its predecessor."""
     old_rows, shared = set(base), set(mine) & set(theirs)
     my_runs, their_runs = _group_by_predecessor(mine, shared), _group_by_predecessor(theirs, shared)
 

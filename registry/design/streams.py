@@ -23,7 +23,7 @@ def is_stream(contract: Contract, operation: Operation) -> bool:
 
 
 def has_only_streams(contract: Contract) -> bool:
-    """Without listed operations, those of the definition count."""
+    """Whether all operations of the contract are streams. Without listed operations, those of the definition count."""
     if contract.traits.operation == "method":
         paths = {normalize_path(operation) for operation in contract.operations} or set(_read_methods(contract))
         return bool(paths) and paths <= set(list_streams(contract) or ())

@@ -17,6 +17,7 @@ SUBJECTS = {
     "circuit_breaker": re.compile(r"breaker|half-open"),
     "retry": re.compile(r"\bre-?(?:try|trie[sd]|sen[dt]|peat)|attempt|back-? ?off|\btwice|most once"),
 }
+"""The words that show that a sentence is about a part of the policy. `_ALLUSIONS` only suggest it."""
 _ALLUSIONS = {
     "timeouts": re.compile(r"\bwaits? (?:up to|at most|for \d)|\bgives? up"),
     "retry": re.compile(r"\b(?:only|never|not) (?:on|for|after) (?:status |http )?[45](?:\d\d|xx)\b|redeliver"),
@@ -67,7 +68,10 @@ def list_mentions(text: str) -> frozenset[str]:
 
 
 def list_overview_statements(record: DesignRecord) -> Iterator[Statement]:
-    """They have no subject, because their numbers are seldom settings."""
+    """Yield the sentences of the purpose and the impact that mention a setting.
+
+    They have no subject, because their numbers are seldom settings.
+    """
     for source, text in (("The purpose", record.overview.purpose), ("The impact", record.overview.impact_if_down)):
         for sentence in _split_sentences(text or ""):
             if mentions := list_mentions(sentence):

@@ -16,7 +16,10 @@ _SPACE = r"(?:\s|\\{1,4}[nrt]|%20|%0A)+"
 
 
 class WithheldText:
-    """Its markers need no escaping in JSON, HTML or CSV. The short one is also a valid name and part of a URL."""
+    """A text that readers must no longer see, such as a leaked key.
+
+    Its markers need no escaping in JSON, HTML or CSV. The short one is also a valid name and part of a URL.
+    """
 
     def __init__(self, text: str, number: int = 0, by_name: str = "", reason: str = "") -> None:
         self.text, self.number, self.by_name, self.reason = text, number, by_name, reason
@@ -61,6 +64,7 @@ def _simplify(text: str) -> str:
 
 
 def _choose_clues(text: str) -> set[str]:
+    """Return the longest word of a text, in each spelling that escaping can give it."""
     plain_word = max(re.findall("[A-Za-z0-9]*", text), key=len)
     word = max(re.findall(r"[^\W_]*", text), key=len)
     if len(plain_word) >= min(len(word), 4):

@@ -15,6 +15,10 @@ from ..record.topics import MessageRetry
 from . import relevance
 
 Kind = Literal["line", "prose", "code", "whole", "choice", "yesno", "words", "lines", "group", "items"]
+"""The control of a field. `whole` is a whole number, `lines` a list of texts, and `words` a list of other values.
+
+A `group` is one part, and `items` is a list of parts.
+"""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -34,8 +38,11 @@ class Spec:
     quantity: Quantity | None = None
     is_slug: bool = False
     is_wording: bool = False
+    """Whether it is a text that no service, alert or verdict reads."""
     is_descriptive: bool = False
+    """Whether it states a fact that binds nobody."""
     has_free_address: bool = False
+    """Whether it is descriptive, and even a link in it may change without binding anybody."""
     max_items: int = MAX_LIST_LENGTH
 
     @property
@@ -121,6 +128,7 @@ def get_spec(part: type[Part], name: str) -> Spec:
     if inner := documents.get_part_type(info.annotation):
         if not is_list:
             return Spec(name, label, help_text, "group", meaning, part=inner, protocols=protocols)
+        # `list_field` leaves two entries there: the maximum length, and the meaning.
         limit, _ = info.metadata
         return Spec(
             name, label, help_text, "items", meaning, part=inner, protocols=protocols, max_items=limit.max_length

@@ -1,4 +1,7 @@
-"""The quantities that fields of a record measure, and the conversion of typed text to their values."""
+"""The quantities that fields of a record measure, and the conversion of typed text to their values.
+
+A *reading* is one possible meaning of a text: `1,500` can be 1500 or 1.5.
+"""
 
 import re
 import unicodedata
@@ -27,6 +30,7 @@ from .times import MAX_LENGTH, SECONDS, parse_duration, parse_lengths
 
 Measure = Literal["duration", "percent", "decimal", "whole"]
 PERIODS = {"per second": 1, "per minute": 60, "per day": 86_400}
+"""The seconds of the period in each unit of a rate."""
 CAN_BE_NONE = ("rto", "rpo", "max_lag_seconds", "max_retries")
 """Fields in which words such as "none" mean 0."""
 MAX_VALUES = {"multiplier": 100, "delays_ms": DAY_MS}

@@ -20,7 +20,7 @@ class FurtherMetric:
 
 
 def list_further_metrics(record: DesignRecord, slug: str) -> list[FurtherMetric]:
-    """Return those that fit the record's contracts, and that it doesn't have yet."""
+    """Return the further metrics that fit the record's contracts, and that it doesn't have yet."""
     has_calls = any(contract.traits.is_call for contract in record.contracts)
     has_deadline = any(contract.protocol == "file" and contract.definition.deadline for contract in record.contracts)
     signals = {find_signal(metric.name or "") for metric in record.monitoring.metrics}

@@ -1,4 +1,8 @@
-"""The values that an author can insert into a block with one click. They only fill blanks, and fit the record."""
+"""The values that an author can insert into a block with one click. They only fill blanks, and fit the record.
+
+A *block* is a part or a table of the record. The *entries* of `usual.yaml` are its usual values. Each names the
+*features* that the record must have (`needs`) or must lack (`unless`).
+"""
 
 import functools
 from collections.abc import Callable
@@ -75,7 +79,10 @@ def _list_features(record: DesignRecord, contract: Contract) -> set[str]:
 
 
 def _select_entries(block: RecordNode, slug: str) -> Offer:
-    """Outside a contract, an entry has to fit one of the record's contracts."""
+    """Return the block's entries that fit the record.
+
+    Outside a contract, an entry has to fit one of the record's contracts.
+    """
     record = block.root.stored
     all_contracts = record.contracts or [Contract()]
     contracts = [block.contract.stored] if block.contract else all_contracts
@@ -85,6 +92,7 @@ def _select_entries(block: RecordNode, slug: str) -> Offer:
     for entry in _load_entries()[block.pattern]:
         row = dict(entry)
         needs, unless = set(row.pop("needs", ())), set(row.pop("unless", ()))
+        # For each contract that isn't ruled out, the features that it lacks. An empty set means that the entry fits.
         gaps = [needs - features for features in feature_sets if not unless & features]
         if set() in gaps:
             if "name" in row:

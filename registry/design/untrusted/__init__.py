@@ -45,6 +45,7 @@ def parse_long_yaml(
     characters, values = LONG_YAML.characters, LONG_YAML.values
     if is_one_of_many:
         characters, values = min(characters, 5_000 + 10 * size), min(values, 200 + size // 2)
+    # If the caller allows longer files, the limits of a long one grow with its size.
     if size > LONG_YAML.characters // 2 and max_bytes > LONG_YAML.characters:
         characters, values = 2 * size, size // 5
     return read_yaml(decode(text, max_bytes), MAX_DEPTH, Bounds(characters, values, MAX_LONG_DIGITS), lines)

@@ -88,6 +88,7 @@ def _check_escapes(text: str, token: re.Match[str]) -> None:
     if "\\u" not in token[0]:
         return
     for escape in _LONE_ESCAPES.finditer(token[0]):
+        # A single escape is a null character or half a surrogate pair. A whole pair has 12 characters.
         if len(escape[0]) == 6:
             position = token.start() + escape.start()
             refuse(f"{escape[0]} is not a character that can be shown", "Remove it.", text, position)

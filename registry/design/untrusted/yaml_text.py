@@ -143,6 +143,7 @@ class _DataBuilder:
         if top is not None and top.name is None and top.is_mapping:
             self.set_key(text, event)
         else:
+            # `implicit[0]` is the parser's flag for a scalar without quotes.
             if text[:1] in _SPECIAL and event.implicit[0]:
                 value = _convert_plain_scalar(text, event, self.bounds.digits)
             if top is None:
