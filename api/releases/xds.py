@@ -114,8 +114,9 @@ def _describe_agent(node: dict[str, Any]) -> str:
     build = node.get("user_agent_build_version") or node.get("userAgentBuildVersion") or {}
     version = build.get("version") if isinstance(build, dict) else None
     if isinstance(version, dict):
-        numbers = (version.get(part, 0) for part in ("major_number", "minor_number", "patch"))
-        name += f" {'.'.join(map(str, numbers))}"
+        major = version.get("major_number") or version.get("majorNumber") or 0
+        minor = version.get("minor_number") or version.get("minorNumber") or 0
+        name += f" {major}.{minor}.{version.get('patch', 0)}"
     return name[:100]
 
 

@@ -36,9 +36,9 @@ def test_clusters_and_routes_are_those_of_the_release(service: Client, release: 
     assert [cluster["name"] for cluster in clusters] == [NAME]
 
 
-def test_acknowledged_version_returns_304_and_is_recorded_as_applied(service: Client, release: Release) -> None:
-    node = {"id": "envoy-1", "user_agent_name": "envoy",
-            "user_agent_build_version": {"version": {"major_number": 1, "minor_number": 40}}}  # fmt: skip
+@pytest.mark.parametrize("numbers", [{"major_number": 1, "minor_number": 40}, {"majorNumber": 1, "minorNumber": 40}])
+def test_acknowledged_version_returns_304_and_is_recorded_as_applied(service, release, numbers) -> None:
+    node = {"id": "envoy-1", "user_agent_name": "envoy", "user_agent_build_version": {"version": numbers}}
     version = discover(service, node=node).json()["version_info"]
     assert not InstanceReport.objects.exists()
     again = discover(service, node=node, version_info=version)
