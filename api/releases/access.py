@@ -77,7 +77,7 @@ def parse_wait(params: Mapping[str, Any]) -> Wait | None:
 
 def _parse_integer(text: str, name: str, limit: int, fix: str) -> int:
     if not text.isascii() or not text.isdigit() or len(text) > 18 or int(text) > limit:
-        raise BadQuery(name, "is not a release number", fix)
+        raise BadQuery(name, "is not a whole number in its range", fix)
     return int(text)
 
 
