@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
 
 from registry.design.definitions import properties
 from registry.design.definitions.bodies import WITH_JSON, get_body
@@ -13,7 +12,6 @@ from registry.design.record import DesignRecord, pointers
 
 from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, build_table, to_cell
 
-WIDTHS = [0.24, 0.2, 0.56]
 SHORTENED = (
     "Descriptions of fields are shortened to their first sentence, and long examples beside them are left out. "
     "The exports for other tools contain them in full."
@@ -69,8 +67,7 @@ class BodyWriter:
 
     def _write_table(self, table: Table) -> Iterator[Block]:
         head = [to_cell(label) for label in ("Field", "Type", "Description")]
-        for block in build_table(head, [self._build_row(row) for row in table.rows]):
-            yield replace(block, widths=WIDTHS) if len(block.widths) == len(WIDTHS) else block
+        yield from build_table(head, [self._build_row(row) for row in table.rows])
         if table.is_cut:
             yield build_paragraph("The schema has more fields than are printed here.")
 
