@@ -14,6 +14,7 @@ import pytest
 from registry.outgoing import outgoing_http
 from server.launching.ports import find_free_port
 
+pytestmark = pytest.mark.quick
 LOOPBACK = [ipaddress.ip_network("127.0.0.0/8")]
 
 
