@@ -91,6 +91,7 @@ def show(request: PageRequest, slug: str) -> HttpResponse:
         "is_complete": is_complete,
         "still_called": appearances.list_still_called(slug),
         "inherited_urls": appearances.list_inherited_urls(slug, filters.environment),
+        # Doubts are records that may depend on the system, but don't say so in a field.
         **appearances.describe_doubts(slug, filters),
     }
     return render(request, "console/catalog/downtime.html", context)
@@ -185,12 +186,15 @@ def _list_planned(slug: str, filters: map_rows.MapFilters, direct: list[Hit]) ->
 
 
 def _list_dependencies(slug: str, agreements: list[Agreement]) -> list[Dependency]:
+    """Return what other systems lose if this one is down, directly or through others."""
     graph = build_graph(agreements)
     reached = find_blast_radius(graph, slug)
     dependencies = []
     for dependent, needed, own_agreements in graph.list_needs():
         if dependent == slug or graph.places[dependent].kind != "system":
             continue
+        # `place` stays the system or topic on the map. For a topic, `needed` becomes `reach.through`: the system from
+        # which the outage reaches that topic.
         steps, place = 1, needed
         if reach := reached.get(needed):
             steps += reach.steps

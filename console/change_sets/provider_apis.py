@@ -1,4 +1,7 @@
-"""The APIs on a system's page, and the change sets that start there."""
+"""The APIs on a system's page, and the change sets that start there.
+
+A fact is one thing that the consumers' records say about an API, such as its URL. Each of its values is a variant.
+"""
 
 from typing import Any
 
@@ -18,11 +21,14 @@ from registry.models import Person, System
 class ApiForm(ActionForm):
     api = TextField()
     route = TextField()
+    """Identifies an operation. Empty for a fact about the whole API."""
 
 
 class FactForm(ApiForm):
     path = TextField()
+    """The fact's field in the operation or the contract, such as authentication.type. It is no URL path."""
     variant = TextField()
+    """The key of the variant that the other records get. If it is empty, all get `text`."""
     text = TextField()
 
 

@@ -1,4 +1,7 @@
-"""What the overview says of an environment: its problems, the rows of what was signed, or else the first step."""
+"""What the overview says of an environment: its problems, the rows of what was signed, or else the first step.
+
+A line is one promise, or several that `fold` has joined. It becomes a row, unless it stands among the problems.
+"""
 
 from dataclasses import dataclass, field
 
@@ -37,13 +40,14 @@ class Conditions:
 
 def describe(promises: list[Promise], situation: Situation, environment: Environment) -> Conditions:
     problems = [problem for problem in situation.problems if problem.environment_id in (None, environment.pk)]
-    # `fold` joins promises that can share a row.
     all_lines = fold(promises)
+    # An installation-wide line is about a connection that all records lack. It keeps its row even as a problem.
     lines = [line for line in all_lines if not line.is_problem or line.is_installation_wide]
     lines.sort(key=lambda line: list(MARKS).index(line.state))
     first_step = None
     if lines and not problems and not situation.readings and not any(map(_is_evidence, promises)):
-        # The checks begin with consumers, files and settings, which are what the integration itself does.
+        # Promises of one state are in the order of `listing.CHECKS`, which begins with what the integration itself
+        # does: consumers, files and settings.
         first_step = next((promise.step for promise in promises if promise.state == State.NOT_SET_UP), None)
     return Conditions(
         shorten([problem for problem in problems if not problem.is_outage], MAX_PROBLEMS, "problems"),

@@ -73,10 +73,11 @@ def choose_teams(
     ownership: Ownership,
     affected: Collection[str] = (),
 ) -> dict[str, Any]:
-    """Return the entries `teams` and `teams_without_lead` of a requirement.
+    """Return the entries `teams` and `teams_without_lead` of a requirement, which says who has to sign a review.
 
     Both are left out in the usual case, in which the lead of any team that the record names for a side signs for it.
-    The teams of the `affected` systems sign for themselves. `roles` has the number of signatures of each role.
+    `affected` has the systems that a changed contract, event or saga step names. Their teams sign for themselves.
+    `roles` has the number of signatures of each role.
     """
     old_parties = before.parties if before else ()
     sides = {role: _Side(side, old_parties, after.parties, ownership) for role, side in SIDES.items() if role in roles}
@@ -120,6 +121,7 @@ def _split_main_group(
     """Give each affected team that shares a signature its own, if it has a lead. Return whether any got one."""
     if not groups[role] or len(groups[role][0]["teams"]) == 1:
         return False
+    # Taken out, so that `_is_represented` doesn't count it. It is put back unless the split leaves enough groups.
     main_group = groups[role].pop(0)
     is_split = False
     for team in sorted(affected.intersection(main_group["teams"]), key=lambda team: (len(leads[team]), team)):

@@ -1,4 +1,4 @@
-"""The one place that makes Python's TLS contexts, so that a certificate that works for one server works for all."""
+"""Makes Python's TLS contexts for connections, so that a certificate that works for one server works for all."""
 
 import ssl
 from pathlib import Path

@@ -1,4 +1,7 @@
-"""Decides whether the content of a message matches a search. A masked value never does. Pure functions."""
+"""Decides whether the content of a message matches a search. A masked value never does. Pure functions.
+
+A `Mask` is false if it hides nothing. It hides the fields in its `paths`, and after `bind` the message's credentials.
+"""
 
 import re
 from collections.abc import Iterator
@@ -93,7 +96,9 @@ def _read_visible_text(body: bytes, mask: Mask) -> str:
     if not mask:
         return body.decode(errors="replace")
     if mask.paths:
+        # The raw text would match masked values too.
         return ""
+    # `form` is "text", "json", "bytes" (not UTF-8) or "hidden" (masked as a whole).
     text, form, _ = masking.mask_body(body, mask)
     if form == "bytes":
         return body.decode(errors="replace")

@@ -1,7 +1,8 @@
 """Finds the type and the real name of a contract's GraphQL operations. Its source has what the record doesn't state.
 
 The *real name* is that in the GraphQL source, such as chargeCard. A record keeps it in `operation_id`, and has a slug
-such as charge-card as the `name`.
+such as charge-card as the `name`. An operation's `graphql_title` is "mutation chargeCard", or "" if it lacks the type
+or the real name.
 """
 
 import re
@@ -59,7 +60,11 @@ def list_source_types(contract: Contract, real_name: str | None) -> list[str]:
 
 
 def remove_paths(contract: Contract) -> Contract:
-    """Return the contract without the paths and answers by which mutations get the settings of a query."""
+    """Return the contract without its operations' paths, and without its claims that calls are safe to repeat.
+
+    Queries and mutations share one path, so these would apply to both. The contract's own `idempotent` stays if it has
+    an idempotency header, unless it says "Retry queries, never mutations" (`ignores_paths_and_keys`).
+    """
     policies = []
     for own in contract.policy.operations:
         cleared = own.model_copy(update={"path": None, "idempotent": False if own.idempotent is False else None})

@@ -143,7 +143,7 @@ def _classify_change(before: Any, after: Any, language: str) -> Kind:
 
 def _is_equivalent_code(before: str, after: str, language: str) -> bool:
     """Whether only the formatting differs: in JSON the order of keys and whitespace, otherwise indentation and blank
-    lines.
+    lines. Never in Markdown, where these have a meaning.
     """
     if language == "markdown":
         return False

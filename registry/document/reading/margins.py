@@ -36,6 +36,8 @@ def render_margin(canvas: Canvas) -> SafeString:
         is_empty_table = node in canvas.tables and not node.children and view.is_draft
         is_blank = is_empty_table or node.address in canvas.blank_addresses or _follows_blank(node, canvas)
         is_about_blank = finding.code in ABSENCE_RULES and is_blank
+        # An event can name a topic too, so a draft without events gets one remark that offers both. A finding of the
+        # checklist is only a hint that something isn't stated yet.
         if finding.code == "topics-missing" and not finding.is_checklist and view.is_draft and not view.record.events:
             lacks_events = True
         elif not is_about_blank or finding.severity == Severity.WARNING:
@@ -53,6 +55,7 @@ def render_margin(canvas: Canvas) -> SafeString:
         "needed": needed,
         "lacks_events": lacks_events,
         "verdicts": view.verdicts_by_block.get(address),
+        # What was measured about a contract's settings, such as how long its calls take.
         "estimates": drawing.node.contract and view.estimates_by_block.get(address),
     }
     if not any(remarks.values()):
@@ -82,6 +85,9 @@ def _lacks_results(view: DocumentView, block: Node) -> bool:
 
 
 def _list_findings(drawing: Drawing) -> list[tuple[Node, Finding]]:
+    """Return a block's findings. A form adds the repairable ones of its follower, a block that has to fit its values:
+    timeouts follow retries.
+    """
     by_block, address = drawing.view.findings_by_block, drawing.node.address
     findings = by_block.get(address, [])
     if drawing.form and (follower := drawing.node.block.find_follower(drawing.node)):

@@ -108,9 +108,13 @@ class NewIntegration:
     opposite_slug: str = ""
     """The slug that it would have with its sides exchanged, if its slug comes from them."""
     has_other_reading: bool = False
-    """Whether a person or an earlier release may have read its source and target as the opposite sides."""
+    """Whether a row names a source and a target, not a consumer and a provider. A person or an earlier release may
+    then have stored it with the sides exchanged.
+    """
     other_type: str = ""
-    """The type in its row, if that gives other sides than the protocol. An earlier release may have followed it."""
+    """The type that its row states, if the protocol overruled it and so exchanged consumer and provider. An earlier
+    release may have stored it with this type.
+    """
     is_named_from_provider: bool = False
     remarks: dict[tuple[str, ...], FilePosition] = field(default_factory=dict)
     """The cells of a row that filled no field, each with its heading, and the first row that has them."""
@@ -147,7 +151,7 @@ class SheetContents:
     assignments: Assignments
     editor: Editor
     other_spellings: dict[str, str] = field(default_factory=dict)
-    """Maps the slug of a number with the zeros that a workbook displays to its slug without them, and back."""
+    """Maps the slug of a number as a workbook displays it (007) to that of its value (7). Matching tries both."""
     teams: dict[str, dict[str, str]] = field(default_factory=dict)
     systems: dict[str, dict[str, Any]] = field(default_factory=dict)
     listed_systems: set[str] = field(default_factory=set)

@@ -1,4 +1,8 @@
-"""Results of the test scenarios of a design record."""
+"""Results of the test scenarios of a design record.
+
+A `Revision` is the row of a version, whose text changes while it is a draft. A `Version` is one text of it: the present
+one, or one that was reviewed.
+"""
 
 from datetime import datetime, timedelta
 from typing import Self
@@ -31,7 +35,7 @@ class ScenarioResult(models.Model):
     revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="scenario_results", db_index=False)
     """The version, which names the integration and the version number."""
     content_hash = models.CharField(max_length=64)
-    """The hash of the text that was tested."""
+    """The hash of the record's whole text when it was tested."""
     scenario = models.CharField(max_length=300)
     """The title of the scenario."""
     outcome = models.CharField(max_length=10, choices=Outcome)
@@ -46,7 +50,7 @@ class ScenarioResult(models.Model):
     verified_at = models.DateTimeField(null=True)
     """The Pact broker's date. Null if the result is not from a broker."""
     tested_hash = models.CharField(max_length=64, blank=True, default="", db_default="")
-    """The hash of the scenario, the contracts and the events that were tested."""
+    """The hash of just the scenario, the contracts and the events, so that other edits don't outdate the result."""
     removed_in = models.PositiveIntegerField(null=True)
     """The `number` of the first approved version that lacks the scenario."""
     is_withdrawn = models.BooleanField(default=False, db_default=False)
@@ -84,7 +88,7 @@ class FailedTest(models.Model):
     scenario = models.CharField(max_length=300, blank=True)
     """The title. Empty if a whole class, module, package or file has crashed. 0.10.0 also stored tests without one."""
     key = models.CharField(max_length=64)
-    """The hash of the test's whole name, or of that place."""
+    """The hash of the test's whole name, or of the name of the class, module, package or file that crashed."""
     detail = models.CharField(max_length=300)
     url = models.CharField(max_length=2_000, blank=True)
     system = models.ForeignKey(System, on_delete=models.PROTECT, null=True, related_name="+")
