@@ -238,7 +238,11 @@ def test_the_plan_of_an_override_says_what_is_retried(company):
     patch = {"contracts": {"payments-api": {"retry": {"retry_on_statuses": [502, 503]}}}}
     step = Step(action=Action.BEGIN_OVERRIDE, environment=company.production, patch=patch, minutes=30)
     notes = [note.headline for note in list_notes(load_plan(Integration.objects.get(), step))]
-    assert notes == ["This override has no effect on the SDKs.", "payments-api is retried on 429, 500, 502 and 503."]
+    assert notes == [
+        "This override has no effect on the SDKs.",
+        "payments-api is retried on 429, 500, 502 and 503.",
+        "An override doesn't reach generated files or Spring Cloud Config.",
+    ]
 
 
 @pytest.mark.parametrize("seed", range(5))

@@ -99,7 +99,7 @@ def test_a_live_value_stands_beside_the_one_that_differs(approved, ann):
     block.save({"contracts.0.policy.timeouts.connect_ms": "123"})
     [live] = parse(block.client.get(DESIGN).content).select(".live-value")
     assert live.parent["data-about"] == "contracts.0.policy.timeouts.connect_ms"
-    assert read_text(live) == f"is currently {served} ms in Local, Staging and Production"
+    assert read_text(live) == f"is currently {served} in Local, Staging and Production"
 
 
 @pytest.mark.parametrize(
