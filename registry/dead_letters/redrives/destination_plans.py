@@ -20,7 +20,7 @@ from registry.dead_letters.connecting.readers import Audience
 from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import differences, holds, messages, targets
 from registry.dead_letters.redrives.holds import Hold
-from registry.dead_letters.redrives.route import Clause, Route, is_few, load_route
+from registry.dead_letters.redrives.route import Clause, Route, describe_open_breaker, is_few, load_route
 from registry.dead_letters.redrives.selector import Selector, limit_duration
 from registry.design.phrases import format_count
 from registry.design.record.findings import Problem
@@ -279,6 +279,7 @@ def plan_destination(
     sender = messages.replace_topic(source, route.name, route.kind)
     common_differences = [Difference(text, sending) for text in differences.describe_common_differences(sender)]
     grade = guarantees.get_redrive_guarantee(route)
+    breakers = route.breakers()
     return DestinationPlan(
         route=route,
         routed=routed,
@@ -303,8 +304,8 @@ def plan_destination(
         forbidden=_list_forbidden(tallies),
         is_ordered=route.is_ordered,
         overtaken=overtaken,
-        breakers=route.breakers(),
-        waits_for_breaker=route.describe_open_breaker(),
+        breakers=breakers,
+        waits_for_breaker=describe_open_breaker(breakers),
         rate_because=route.rate_because,
         rate_limit=route.limit[0] if route.limit else None,
         grade=grade.name,

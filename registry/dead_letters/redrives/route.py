@@ -14,6 +14,7 @@ from django.db.models import CharField, Func, Value
 from django.db.models.functions import Coalesce, Concat
 
 from registry.dead_letters.brokers import BROKERS
+from registry.design.phrases import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.base import to_seconds
 from registry.design.record.contracts import Contract
@@ -215,18 +216,6 @@ class Route:
             if contract.name and contract.name in by_contract
         }
 
-    def describe_open_breaker(self) -> str:
-        """Describe the circuit breaker that is open, or return ""."""
-        for contract, states in self.breakers().items():
-            count = sum(breaker.instances for breaker in states if breaker.state in OPEN)
-            if count:
-                total = sum(breaker.instances for breaker in states)
-                return (
-                    f"The breaker of {contract} is open in {count} of {total} "
-                    f"{'instance' if total == 1 else 'instances'}."
-                )
-        return ""
-
     @property
     def forbids(self) -> bool:
         """Whether the error tables forbid to retry any error."""
@@ -310,3 +299,13 @@ def _normalize_code(word: str) -> str:
 
 def _extract(text: Any, pattern: str) -> Func:
     return Func(text, Value(pattern), function="substring", output_field=CharField())
+
+
+def describe_open_breaker(breakers: dict[str, list[Breaker]]) -> str:
+    """Describe the one of a route's `breakers` that is open, or return ""."""
+    for contract, states in breakers.items():
+        count = sum(breaker.instances for breaker in states if breaker.state in OPEN)
+        if count:
+            total = sum(breaker.instances for breaker in states)
+            return f"The breaker of {contract} is open in {count} of {format_count(total, 'instance')}."
+    return ""

@@ -28,7 +28,7 @@ from registry.dead_letters.redrives.other_messages import ValueGuard, require_kn
 from registry.dead_letters.redrives.recovery import expire_attempts
 from registry.dead_letters.redrives.results import decide_results, record_doubt
 from registry.dead_letters.redrives.round_trip import describe_doubt, sum_waits
-from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
+from registry.dead_letters.redrives.route import Route, describe_open_breaker, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.skip_marks import SkipMarks
 from registry.dead_letters.redrives.waves import (
@@ -188,7 +188,7 @@ def _send_batches(lease: Lease, routes: Sequence[Route], until: float, *, resend
 def _find_wait(job: RedriveJob, routes: list[Route]) -> Wait | None:
     """Return why nothing can be sent at the moment (an open breaker, or a source or topic that isn't read)."""
     for route in routes:
-        if breaker := route.describe_open_breaker():
+        if breaker := describe_open_breaker(route.breakers()):
             return Wait(f"Waiting for the circuit breaker. {breaker}")
     if job.state != JobState.RUNNING:
         return None

@@ -84,7 +84,8 @@ def test_plan_previews_the_redrive_without_starting(source: DeadLetterSource, op
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = sign_in(ops_on_call)
-    with QueryLimit(52):
+    # A message with a key makes the plan count again, once the broker has said whether it may replace a newer one.
+    with QueryLimit(63):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
