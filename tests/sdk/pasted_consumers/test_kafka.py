@@ -51,7 +51,11 @@ def test_a_dead_letter_keeps_its_bytes_and_names_its_partition(billing, broker, 
     letter, tombstone = broker.read_dead_records()
     assert (letter.key(), letter.value()) == (b"\x00\xfftenant", b"\xfe<order>")
     assert (tombstone.key(), tombstone.value()) == (None, None)
-    assert [header for header in letter.headers() if not header[0].startswith("x-registry-")] == own_headers
+    added_names = ("x-registry-", "message_id")
+    assert [header for header in letter.headers() if not header[0].startswith(added_names)] == own_headers
+    assert dict(letter.headers())["message_id"].startswith(b"2-0-"), (
+        "A message without an ID keeps its position as one."
+    )
     for offset, record in enumerate((letter, tombstone)):
         [hop] = read_hops(tuple(header for header in record.headers() if header[1]), "kafka")
         assert (hop.name, hop.partition) == (broker.topic, 2)
