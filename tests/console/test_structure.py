@@ -16,10 +16,10 @@ def test_few_modules_are_outside_packages():
     assert len(list(CONSOLE.glob("[!_]*.py"))) <= MAX_LOOSE_MODULES
 
 
-def test_the_architecture_names_every_package():
-    names = set(re.findall(r"(\w+)[/`]", (PROJECT / "ARCHITECTURE.md").read_text()))
+def test_each_package_is_a_feature_or_is_named_in_the_readme():
+    shared_names = set(re.findall(r"(?m)^\| `(\w+)/`", (CONSOLE / "README.md").read_text()))
 
-    assert list_packages(CONSOLE) - names == set()
+    assert list_packages(CONSOLE) - list_packages(PROJECT / "registry") == shared_names
 
 
 def test_every_folder_of_tests_mirrors_a_package():

@@ -64,7 +64,7 @@ def fix(page: Page, picture: Callable[[Page, str], None]) -> None:
     page.locator("#errors + p a").first.click()
     waits = page.locator("[name='contracts.0.policy.retry.delays_ms']")
     expect(waits).to_be_visible()
-    waits.fill("250")
+    waits.fill("250 ms")
     Author(page).finish()
 
 

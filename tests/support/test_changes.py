@@ -11,7 +11,7 @@ from tests.support import changes, lanes
 @pytest.mark.parametrize(
     ("name", "groups"),
     [
-        ("registry/dead_letters/brokers/kafka.py", {"dead_letters", "brokers"}),
+        ("registry/dead_letters/brokers/kafka.py", {"dead_letters", "brokers", "refusals"}),
         ("templates/console/review/review.html", {"review", "browser"}),
         ("registry/support/errors.py", set(lanes.FEATURE_GROUPS)),
         ("docs/operate/install.md", {"image"}),

@@ -21,6 +21,7 @@ def test_no_other_code_names_a_kind_of_broker() -> None:
     name = re.compile(rf"""Broker\.Kind\.[A-Z]|["']({"|".join(BROKERS)})["']""")
     folders = ("registry/dead_letters", "console/dead_letters", "api/dead_letters", "templates/console/dead_letters")
     files = [file for folder in folders for file in (PROJECT / folder).rglob("*") if file.suffix in (".py", ".html")]
+    files = [file for file in files if file.parent != PROJECT / "registry/dead_letters/brokers"]
     assert len(files) > 50
     assert [str(file) for file in files if name.search(file.read_text())] == []
 

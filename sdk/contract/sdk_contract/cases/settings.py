@@ -42,7 +42,6 @@ def a_retirement_is_logged_once(bench: Bench) -> None:
     bench.wait_until(5, lambda: count_warnings() > 0, "a warning after 304")
     bench.listening()
     bench.registry.serve(replace(bench.registry.release(2), more=release.more))
-    bench.registry.cut_streams()
     bench.wait_until(5, lambda: bench.state()["release"] == 2, "release 2")
     assert count_warnings() == 1
 

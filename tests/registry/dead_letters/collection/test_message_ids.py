@@ -129,6 +129,7 @@ def test_an_unknown_message_only_casts_doubt_on_one_that_it_may_be(
     letter = letters.create_letter(source, wire_id=wire_id, position="assigned")
     letters.create_redrive_attempt(letter, by=ops_on_call)
     placed_at = timezone.now() - timedelta(seconds=age_s)
-    letters.collect(source, BrokerMessage("0", b"{}", message_id="other" if kind == "sqs" else "", placed_at=placed_at))
+    assigned_id = "other" if kind == "sqs" else ""  # on SQS, that is also the position
+    letters.collect(source, BrokerMessage(assigned_id or "0", b"{}", message_id=assigned_id, placed_at=placed_at))
     results.decide_results()
     assert bool(RedriveItem.objects.get().doubt) == is_doubted
