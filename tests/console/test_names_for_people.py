@@ -32,6 +32,7 @@ def list_sentences_with_slugs(person, paths):
         response = browser.get(path, follow=True)
         assert response.status_code == 200, path
         main = BeautifulSoup(response.content, "lxml").main
+        assert main
         for source in main.select("code, pre, .mono, script, textarea, datalist"):
             source.decompose()
         sentences += [f"{path}: {words}" for words in main.stripped_strings if SLUG.search(words)]

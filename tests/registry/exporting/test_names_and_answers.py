@@ -56,13 +56,16 @@ DOCUMENT = {
 def export(format_name, record, names=PLAIN_NAMES):
     by_slug = dict(zip(SYSTEMS + TEAMS + ENVIRONMENTS, names, strict=True))
     catalog = CatalogNames(*({slug: by_slug[slug] for slug in slugs} for slugs in (SYSTEMS, TEAMS, ENVIRONMENTS)))
-    return exporting.find(format_name).write(record, replace(COVER, load_names=lambda _: catalog))
+    exporter = exporting.find(format_name)
+    assert exporter
+    return exporter.write(record, replace(COVER, load_names=lambda _: catalog))
 
 
 def read_as_a_person(format_name, text):
     if format_name == "markdown":
         text = MarkdownIt("commonmark").enable("table").render(text)
-    return BeautifulSoup(text, "lxml").body.get_text()
+    [body] = BeautifulSoup(text, "lxml").select("body")
+    return body.get_text()
 
 
 @pytest.mark.parametrize("format_name", ["markdown", "html"])
