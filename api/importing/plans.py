@@ -292,11 +292,11 @@ def _serialize_plan(
         for change in plan.changes
     ]
     problems = [ConfigurationProblem(**asdict(problem)) for problem in plan.problems]
-    kept = [KeptFields.from_attributes(entry, list=entry.resource.name) for entry in plan.kept]
+    kept_fields = [KeptFields.from_attributes(entry, list=entry.resource.name) for entry in plan.kept]
     return RecordPlan(
         items=[_serialize_step(step, request) for step in steps],
         configuration=ConfigurationPlan(
-            changes=changes, unchanged=plan.unchanged, kept=kept, problems=problems, state=plan.state
+            changes=changes, unchanged=plan.unchanged, kept=kept_fields, problems=problems, state=plan.state
         ),
     )
 

@@ -87,7 +87,7 @@ def respond(
     The use of the token is recorded after the response.
     """
     tag = tag or wire.compute_document_etag(grant.newest_number, body)
-    response_headers = {**wire.build_headers(tag, retired=grant.retired), **(headers or {})}
+    response_headers = {**wire.build_headers(tag, retired=grant.retired_integrations), **(headers or {})}
     if is_unchanged(request.headers.get("If-None-Match"), tag):
         return signed_settings.respond_not_modified(grant, response_headers)
     return signed_settings.full_response(request, grant, body, content_type, response_headers)

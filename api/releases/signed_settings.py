@@ -61,7 +61,7 @@ def integration_settings(request: HttpRequest, slug: str) -> HttpResponseBase:
         return problem_response(request, "not-found", access.NOT_SERVED)
     [release] = grant.releases
     headers = wire.build_headers(
-        release.etag, key_id=release.key_id, signature=release.signature, retired=grant.retired
+        release.etag, key_id=release.key_id, signature=release.signature, retired=grant.retired_integrations
     )
     return _respond(request, grant, release.body, headers)
 
@@ -77,7 +77,7 @@ def all_settings(request: HttpRequest) -> HttpResponseBase:
         grant.system, grant.environment, [(release.integration, release.body) for release in grant.releases]
     )
     etag = wire.compute_document_etag(grant.newest_number, body)
-    return _respond(request, grant, body, wire.build_headers(etag, retired=grant.retired))
+    return _respond(request, grant, body, wire.build_headers(etag, retired=grant.retired_integrations))
 
 
 @settings_view

@@ -69,7 +69,7 @@ def discover(request: HttpRequest, kind: str) -> HttpResponse:
     except Invalid as invalid:
         return build_error_response(400, f"{invalid.problems[0].path} {invalid.problems[0].message}.")
     if discovery.version == version and not discovery.refusal:
-        return HttpResponse(status=304, headers=wire.build_headers(f'"{version}"', retired=grant.retired))
+        return HttpResponse(status=304, headers=wire.build_headers(f'"{version}"', retired=grant.retired_integrations))
     requested = [resource for resource in resources if not discovery.names or resource["name"] in discovery.names]
     response_body = protocol_clients.dump_json(
         {

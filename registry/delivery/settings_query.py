@@ -86,7 +86,7 @@ class Grant:
         return max((release.number for release in self.releases), default=0)
 
     @property
-    def retired(self) -> list[str]:
+    def retired_integrations(self) -> list[str]:
         return [release.integration for release in self.releases if release.is_retired]
 
     def limit_to(self, *releases: ServedRelease) -> Grant:

@@ -28,10 +28,10 @@ def keep_first(texts: Sequence[str], limit: int, rest: str = "{} more", *, total
 
 def join_first(names: Sequence[str], limit: int, *, total: int | None = None) -> str:
     """`A, B`, or `A, B and 3 more`."""
-    kept = keep_first(names, limit, total=total)
-    if len(kept) > len(names[:limit]):
-        return join_words(kept)
-    return ", ".join(kept)
+    phrases = keep_first(names, limit, total=total)
+    if len(phrases) > len(names[:limit]):
+        return join_words(phrases)
+    return ", ".join(phrases)
 
 
 def shorten_text(text: str, max_length: int) -> str:
