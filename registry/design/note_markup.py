@@ -73,7 +73,8 @@ def _keep_text(state: StateInline, ending: re.Match[str] | None, silent: bool) -
 
 @cache
 def get_parser(*, keeps_paths: bool = True) -> MarkdownIt:
-    parser = MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"]).use(keep_urls)
+    parser = MarkdownIt("commonmark", {"html": True, "tasklists": True})
+    parser.enable(["table", "strikethrough"]).use(keep_urls)
     return parser.use(keep_paths) if keeps_paths else parser
 
 

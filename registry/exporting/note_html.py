@@ -18,6 +18,7 @@ _PICTURE = re.compile(r"""<img\s(?:"[^"]*+"|'[^']*+'|[^"'<>])*+>""", re.IGNORECA
 _TAG = re.compile(r"<[^>]*>")
 _HEADING_WITH_TEXT = re.compile(r"<(h[1-6])>(.*?)</\1>", re.DOTALL)
 _HEADING = re.compile(r"<(/?)h([1-6])>")
+_TASK = re.compile(r'<li class="task( checked)?">')
 
 
 def render_note(text: str, addresses: Mapping[str, str], *, heading_level: int, is_in_console: bool = False) -> str:
@@ -25,15 +26,21 @@ def render_note(text: str, addresses: Mapping[str, str], *, heading_level: int, 
 
     Links to headings and to other records only lead somewhere in the console.
     """
-    unsafe_html = get_parser().renderer.render(parse_note(text), get_parser().options, {})
+    tokens = parse_note(text)
+    for token in tokens:
+        # The sanitiser lets no input through, so a class carries the tick past it.
+        if "checked" in token.meta:
+            token.attrSet("class", "task checked" if token.meta.pop("checked") else "task")
+    unsafe_html = get_parser().renderer.render(tokens, get_parser().options, {})
     safe_html = nh3.clean(
         _PICTURE.sub(lambda tag: _link_unknown_picture(tag[0], addresses), unsafe_html),
         tags=TAGS,
         attributes=ATTRIBUTES | {"a": {"href", "id", "name"}} if is_in_console else ATTRIBUTES,
-        allowed_classes={"code": {MERMAID_CLASS}},
+        allowed_classes={"code": {MERMAID_CLASS}, "li": {"task", "checked"}},
         attribute_filter=_build_attribute_filter(addresses, is_in_console=is_in_console),
         url_schemes=_SCHEMES,
     )
+    safe_html = _TASK.sub(r'<li class="task"><input type="checkbox" disabled\1 aria-label="Done"> ', safe_html)
     if words := list_undrawn_words(text):
         safe_html += f"<p><em>Also in the source of this text:</em> {html.escape(' '.join(words))}</p>"
     levels = sorted({level for _, level in _HEADING.findall(safe_html)})

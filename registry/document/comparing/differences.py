@@ -1,5 +1,7 @@
 """Says in a few words what has changed at one place of a compared document."""
 
+import re
+
 from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 from django.utils.text import Truncator
@@ -13,6 +15,7 @@ from registry.document.wording import format_value
 MAX_TEXT_LENGTH = 120
 MAX_WORDING_LENGTH = 1_000
 """An author vouches for these words, so the list quotes more of them."""
+_TASK = re.compile(r"^([\s>]*(?:[-*+]|\d+[.)]) +)\[([ xX])\] +(.*)", re.MULTILINE)
 _OWN_SETTINGS = ("contracts.*.policy.environments.*", "contracts.*.policy.operations.*")
 
 
@@ -37,6 +40,8 @@ def describe_difference(node: Node, view: DocumentView) -> SafeString:
     old, new = marking.format_sides(node, view)
     if node.spec.language == "markdown" and (rows := table_rows.describe(old, new, view.comparing_budget)):
         return rows
+    if node.spec.language == "markdown" and (ticks := _describe_ticks(old, new)):
+        return escape(ticks)
     is_url = node.spec.meaning.address_of or node.spec.name == "url"
     if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
         return marking.mark_change(node, view)
@@ -45,6 +50,18 @@ def describe_difference(node: Node, view: DocumentView) -> SafeString:
     if old and new:
         return _quote_changed_words(old, new, MAX_WORDING_LENGTH if node.spec.is_wording else MAX_TEXT_LENGTH)
     return marking.mark_texts(Truncator(old).chars(60), Truncator(new).chars(60))
+
+
+def _describe_ticks(old: str, new: str) -> str:
+    """Name the tasks that were ticked or unticked, if nothing else has changed."""
+    if _TASK.sub(r"\1[ ] \3", old) != _TASK.sub(r"\1[ ] \3", new):
+        return ""
+    changes = []
+    for (_, old_tick, _), (_, new_tick, title) in zip(_TASK.findall(old), _TASK.findall(new), strict=True):
+        if old_tick.isspace() != new_tick.isspace():
+            verb = "unticked" if new_tick.isspace() else "ticked"
+            changes.append(f"{verb} “{Truncator(title).chars(MAX_TEXT_LENGTH)}”")
+    return ", ".join(changes)
 
 
 def _describe_own_settings(node: Node, view: DocumentView) -> str:

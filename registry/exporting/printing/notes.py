@@ -68,7 +68,15 @@ class NoteWriter:
         elif element.name in ("ul", "ol"):
             start = read_number(element, "start")
             for number, item in enumerate(element.find_all("li", recursive=False), start):
-                yield from self._write_children(item, level, depth + 1, f"{number}." if element.name == "ol" else "•")
+                marker = f"{number}." if element.name == "ol" else "•"
+                if box := item.find("input", recursive=False):
+                    # The box takes the place of a bullet, but not of a number.
+                    sign = "☒" if box.has_attr("checked") else "☐"
+                    if element.name == "ol":
+                        (item.find("p", recursive=False) or item).insert(0, sign + " ")
+                    else:
+                        marker = sign
+                yield from self._write_children(item, level, depth + 1, marker)
         elif element.name == "pre" and element.find(class_=MERMAID_CLASS):
             diagram = self.diagrams.get(element.get_text())
             yield from [diagram] if diagram else pictures.write_as_text(element.get_text().rstrip())

@@ -37,6 +37,8 @@ _MEANINGFUL = re.compile(f"{_HIDDEN.pattern}|{_RAISED.pattern}|{_LOWERED.pattern
 _NAME = re.compile(r"[.#]?[\w-]++|\[[\w=-]++\]")
 _NO_RULE = re.compile(r"(?s)['\"]|/\*.*?(?:\*/|$)|@media(?! screen ?\{)[^{]{0,200}\{(?:[^{}]*+\{[^{}]*+\})*+")
 _CHANGED = re.compile("⟦(?:.{0,200}?⟧(?![,⟧])|.{0,200})")
+_ONLY_BOX = re.compile(r"\A([☐☑☒])\s+(?=\S)(?![^\n]*[☐☑☒])")
+"""It makes a list item a task. Several boxes in a line are options."""
 _LANGUAGE = re.compile(r"(?:language-|lang-|brush: ?)(\w+)|\b(mermaid)\b")
 
 
@@ -250,7 +252,9 @@ class _Converter(MarkdownConverter):
             sign = previous[-1] if is_next else {".": ")", ")": "."}.get(previous[-1], label[-1])
             marker, label = label[:-1] + sign, ""
         self.markers = {level: self.markers.get(level, "-") for level in range(depth)} | {depth: marker}
-        content = textwrap.indent(f"{self.escape(label, ())} {text.strip()}", " " * (len(marker) + 1)).strip()
+        content = f"{self.escape(label, ())} {text.strip()}".strip()
+        content = _ONLY_BOX.sub(lambda box: "[ ] " if box[1] == "☐" else "[x] ", content)
+        content = textwrap.indent(content, " " * (len(marker) + 1)).strip()
         return f"{marker} {content}\n" if content or marker != "-" else "\n"
 
     def convert_list(self, element: Tag, text: str, parent_tags: Any) -> str:

@@ -24,6 +24,8 @@ WRAPPERS = {"tbl": "<table>{}</table>", "del": "<word-del>{}</word-del>", "ins":
 ON = ("1", "true", "on")
 _OFFSET = re.compile(r"(-?)(?:[3-9]|[1-9]\d|2[.p])")
 """At least three half points. Less only adjusts the line."""
+_TYPED_MARKER = re.compile(r"([•☐☒]|[0-9]{1,9}\.)\t")
+"""Before a hanging indent, it begins a list item. The registry's own export writes lists in this way."""
 _WITHOUT_MEANING = re.compile(
     r".*(?:Pr|PrEx|Ref|Start|End|[sS]eparator)|tblGrid|background|proofErr|moveFrom|lastRen.*"
 )
@@ -128,8 +130,12 @@ class _Writer:
         boxes, self.text_boxes = self.text_boxes, ""
         level = int(properties.get("outlineLvl", 9))
         tag = PARAGRAPH_TAGS.get(properties["name"].lower(), f"h{min(level + 2, 6)}" if level < 9 else "p")
+        depth = int(properties.get("ilvl", 0)) + 1
+        indent = paragraph.find("pPr/ind[@left][@hanging]")
+        if label is None and tag == "p" and indent is not None and (marker := _TYPED_MARKER.match(content)):
+            label, content = marker[1].strip("•"), content[marker.end() :]
+            depth = _count_indents(indent)
         if label is not None and tag == "p":
-            depth = int(properties.get("ilvl", 0)) + 1
             return f'{"<ul>" * depth}<li data-label="{escape(label)}">{content}</li>{"</ul>" * depth}{boxes}'
         content = re.sub(r"^(?:  )+", lambda indent: "\xa0" * len(indent[0]), content) if tag == "p" else content
         return f"<{tag}>{escape(f'{label} ') if label else ''}{content}</{tag}>{boxes}"
@@ -164,6 +170,13 @@ class _Writer:
             pictures += [f'<img alt="{description}" src="{escape(target)}">'] if self.size_left > 0 else []
         is_picture = len(pictures) == 1 and drawing.tag != "object" and drawing.find(".//group") is None
         return "".join(pictures) + ("" if is_picture else f'<word-drawing title="{description}"></word-drawing>')
+
+
+def _count_indents(indent: Element) -> int:
+    left, step = indent.attrib["left"], indent.attrib["hanging"]
+    if not (left.isdecimal() and step.isdecimal() and int(step)):
+        return 1
+    return min(max(round(int(left) / int(step)), 1), 9)
 
 
 def _write_field(element: Element) -> str:

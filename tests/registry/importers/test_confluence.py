@@ -18,7 +18,7 @@ def build_task(status, body):
 
 CODE = "<ac:plain-text-body><![CDATA[<a>\n  <![CDATA[&amp;]]]]><![CDATA[>\n</a>]]></ac:plain-text-body>"
 SPELLINGS = {
-    "- ☒ Signed\n- ☐ Tested": (
+    "- [x] Signed\n- [ ] Tested": (
         f"<ac:task-list>{build_task('complete', 'Signed')}{build_task('incomplete', 'Tested')}</ac:task-list>",
         '<ul class="inline-task-list"><li class="checked">Signed</li><li>Tested</li></ul>',
     ),

@@ -131,7 +131,7 @@ def test_lists_have_the_numbers_that_word_shows():
     text, _ = convert_word("".join(paragraph("x", number(*place)) for place in places))
     assert text.split("\n") == [
         *("1. x", "   - a) x", "   - b) x", "     - 1.b.I x", "2. x", "   - a) x", "", "x", ""),
-        *("3. x", "1) x", "2) x", "- REQ-01 x", "- ☐ x", "  - x"),
+        *("3. x", "1) x", "2) x", "- REQ-01 x", "- [ ] x", "  - x"),
     ]
 
 
@@ -198,7 +198,7 @@ def test_a_picture_that_is_shown_very_often_does_not_fill_the_memory(monkeypatch
             "Max retries: 3 (if **safe to**)\n\n```\na\n  b\n```",
         ),
         ("<input type=checkbox checked>A <input type=radio>B <input value=5>", "☒ A ☐ B 5"),
-        ('<ul><li><div class="checkbox checkbox-on"></div>A<li><p class="checkbox-off"></p>B</ul>', "- ☒ A\n- ☐ B"),
+        ('<ul><li><div class="checkbox checkbox-on"></div>A<li><p class="checkbox-off"></p>B</ul>', "- [x] A\n- [ ] B"),
         ('<span role="checkbox" aria-checked="true"></span>A', "☒ A"),
         ('10<span style="position: relative; top: -.5em">6</span> H<font style="bottom: -3px">2</font>', "10⁶ H₂"),
         ('<style>.a, p .b { vertical-align: 4pt }</style><p>10<span class="b">6</span>', "10⁶"),
@@ -207,7 +207,7 @@ def test_a_picture_that_is_shown_very_often_does_not_fill_the_memory(monkeypatch
         ("<style>body, i.a, .b .a, .a:hover { display: none }</style><p class=a>A", "A"),
         ("<math><msqrt><mi>x</mi><mo>+</mo><mn>1</mn></msqrt></math>", "√(x+1)"),
         ("<select><option>REST<option selected>gRPC</select>", "gRPC"),
-        ('<ul class="inline-task-list"><li class="checked">A<li>B</ul>', "- ☒ A\n- ☐ B"),
+        ('<ul class="inline-task-list"><li class="checked">A<li>B</ul>', "- [x] A\n- [ ] B"),
         ('<span class="status-macro">DONE</span> <img alt="(tick)" src="check.svg">', "DONE ✓"),
         ('<span style="font-family: Wingdings">þ</span>', "☑"),
         ('10<sup>6</sup> T<sub>max</sub> m<span style="vertical-align: super">2</span>', "10⁶ T_(max) m²"),
