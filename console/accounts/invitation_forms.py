@@ -22,6 +22,7 @@ from registry.document.pasted.addresses import Addressee
 from registry.document.pasted.tables import Question, UnclearTable
 from registry.models import Person, Team
 from registry.models.reorganising import select_unmerged_teams
+from registry.set_up import organisation
 from registry.support.names import derive_slug
 
 MAX_PEOPLE = 100
@@ -37,6 +38,9 @@ class InviteeForm(forms.Form):
     teams = forms.CharField(required=False, max_length=2_000, widget=forms.TextInput({"list": "team-names"}))
     role = forms.ChoiceField(required=False)
     is_lead = forms.BooleanField(label="Leads these teams", required=False)
+    is_platform = forms.BooleanField(
+        label="This is the platform team", required=False, help_text="All its members sign for the platform."
+    )
 
     def __init__(self, parent: InvitationForm, addressee: Addressee, holder: Person | None) -> None:
         # A row is shown anew if it is read differently, or its account has been created, deactivated or reactivated.
@@ -57,7 +61,16 @@ class InviteeForm(forms.Form):
                 self.fields["is_external"] = forms.BooleanField(label="External", required=False, initial=True)
         else:
             del self.fields["action"]
+        if not (parent.needs_platform_team or self["is_platform"].value()):
+            del self.fields["is_platform"]
         self._announce_new_teams()
+
+    @property
+    def platform_team(self) -> str:
+        if not self.cleaned_data.get("is_platform"):
+            return ""
+        [slug] = self._find_team_slugs()
+        return slug
 
     @property
     def chosen_action(self) -> str:
@@ -82,13 +95,18 @@ class InviteeForm(forms.Form):
             self.add_error("teams", "A new team can't have this name. Choose a team from the list.")
         if self.cleaned_data["is_lead"] and not self._list_team_names():
             self.add_error("teams", "Name the team that they lead.")
+        if self.cleaned_data.get("is_platform") and len(self._find_team_slugs()) != 1:
+            self.add_error("teams", "Name exactly one team to make it the platform team.")
 
     def add_own_access(self, shared: Access) -> Access:
-        teams = frozenset(self.team_slugs.get(name.lower()) or derive_slug(name) for name in self._list_team_names())
+        teams = self._find_team_slugs()
         leads = shared.leads | teams if self.cleaned_data["is_lead"] else shared.leads
         roles = shared.roles | ({self.cleaned_data["role"]} - {""})
         is_external = shared.is_external or self.cleaned_data.get("is_external", False)
         return Access(roles, shared.teams | teams, leads, is_external)
+
+    def _find_team_slugs(self) -> frozenset[str]:
+        return frozenset(self.team_slugs.get(name.lower()) or derive_slug(name) for name in self._list_team_names())
 
     def _list_team_names(self) -> list[str]:
         text = (self["teams"].value() or "").strip()
@@ -135,6 +153,10 @@ class InvitationForm(AccessForm):
         counts = Counter(name.lower() for name in self.team_names.values())
         by_name = {name.lower(): slug for slug, name in self.team_names.items() if counts[name.lower()] == 1}
         return by_name | {slug: slug for slug in self.team_names}
+
+    @cached_property
+    def needs_platform_team(self) -> bool:
+        return organisation.needs_platform_team()
 
     @cached_property
     def role_choices(self) -> list[tuple[str, str]]:

@@ -70,8 +70,13 @@ def _paginate_people(search: str, cursor: str) -> Page[Any]:
     return paginate(users, order="username", cursor=cursor, size=PAGE_SIZE)
 
 
+def find_mail_folder() -> str:
+    """Return where e-mails are written instead of being sent, or "" if there is a mail server."""
+    return str(settings.MAILERS["default"].get("OPTIONS", {}).get("file_path", ""))
+
+
 def describe_invitation(email: str) -> str:
-    if folder := settings.MAILERS["default"].get("OPTIONS", {}).get("file_path"):
+    if folder := find_mail_folder():
         return f"No mail server is set up (EMAIL_URL), so the invitation is written to a file in {folder}."
     return f"An invitation is on its way to {email}."
 

@@ -124,11 +124,11 @@ class TeamForm(forms.Form):
         required=False, label="Security team", help_text="Its members sign where an approval rule asks for security."
     )
     leads = PeopleField(help_text="Leads sign for the team.")
-    members = PeopleField(help_text="All other people in the team.")
+    members = PeopleField(help_text="Everyone in the team. A lead who is unticked above stays a member.")
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        team_ids = [*self.initial.get("leads", ()), *self.initial.get("members", ())]
+        team_ids = self.initial.get("members", [])
         for name in ("leads", "members"):
             cast(PeopleField, self.fields[name]).offer(first_ids=self.initial.get(name, []), team_ids=team_ids)
 
@@ -138,7 +138,7 @@ class TeamForm(forms.Form):
         names = ("name", "slug", "contact", "is_platform", "is_privacy", "is_security")
         return {name: getattr(team, name) for name in names} | {
             "leads": [membership.person_id for membership in memberships if membership.is_lead],
-            "members": [membership.person_id for membership in memberships if not membership.is_lead],
+            "members": [membership.person_id for membership in memberships],
         }
 
 

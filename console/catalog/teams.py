@@ -18,14 +18,13 @@ from registry.models import (
     Environment,
     Integration,
     Membership,
-    Organisation,
     Page,
     Review,
-    ReviewMode,
     System,
     Team,
     paginate,
 )
+from registry.set_up import organisation
 from registry.support.shortening import shorten
 
 MAX_PROBLEMS = 5
@@ -42,10 +41,9 @@ def teams(request: PageRequest) -> HttpResponse:
     def build_page_context() -> dict[str, Any]:
         if not may_manage:
             return {}
-        lacks_platform = not Team.objects.filter(is_platform=True).exists()
         return {
             "new": {"url": "team-new", "label": "New team"},
-            "needs_platform_team": lacks_platform and Organisation.load_review_mode() == ReviewMode.FIVE_ROLES,
+            "needs_platform_team": organisation.needs_platform_team(),
         }
 
     return list_pages.render_list(request, TEAMS, results=build_results, page_context=build_page_context)
@@ -60,8 +58,10 @@ def team(request: PageRequest, slug: str) -> HttpResponse:
         get_object_or_404(Team, slug=slug)
     board = Board(list(Environment.objects.all()), [slug], only_own=True)
     memberships = catalog_team.memberships.all() if catalog_team else []
+    active_memberships = [membership for membership in memberships if membership.person.is_active]
     context = {
-        "has_lead": any(membership.is_lead and membership.person.is_active for membership in memberships),
+        "has_member": bool(active_memberships),
+        "has_lead": any(membership.is_lead for membership in active_memberships),
         # The key True has the rows of production.
         "problem_rows": shorten(board.rows[True], MAX_PROBLEMS, "problems"),
         "slug": slug,

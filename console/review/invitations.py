@@ -10,7 +10,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from console.accounts.people import describe_invitation
+from console.accounts.invitations import confirm_invitations
 from console.accounts.people_forms import ProfileForm
 from console.current_user import get_user
 from console.forms import form_pages
@@ -52,14 +52,14 @@ def invite(request: PageRequest, slug: str) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
         position = next(position for position in positions if position.key == cleaned["position"])
         email = cleaned["email"]
-        invitations.invite(position, username=cleaned["username"] or email, name=cleaned["name"], email=email, by=by)
-        messages.success(request, describe_invitation(email))
-        return redirect(return_url)
+        username = cleaned["username"] or email
+        person = invitations.invite(position, username=username, name=cleaned["name"], email=email, by=by)
+        return confirm_invitations(request, [email], [person], return_url)
 
     initial = {"position": _choose_position(positions, request.GET.get("role", ""), teams)}
     context = {
         "title": "Invite a reviewer",
-        "lead": "They get a link by e-mail to set up their account, and find the review in their inbox.",
+        "lead": "They get a link to set up their account, and find the review in their inbox.",
         "button": "Send invitation",
         "crumb": Link(integration.name, return_url),
         "links": [Link("They already have an account", reverse("people"))],

@@ -13,7 +13,7 @@ from registry.authoring import attachments, review_dates
 from registry.catalog import entries
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
-from registry.models import Environment, Integration, Organisation, Person, ReviewMode, locks
+from registry.models import Environment, Integration, Organisation, Person, ReviewMode, Team, locks
 from registry.support import names
 from registry.support.errors import Conflict, Invalid
 from registry.support.validation import Validator
@@ -228,3 +228,9 @@ def lock() -> Organisation:
     """Return the organisation's row, locked. It is created if there is none."""
     organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
     return organisation
+
+
+def needs_platform_team() -> bool:
+    """Whether reviews ask for the platform's signature, and no team gives it."""
+    lacks_platform = not Team.objects.filter(is_platform=True).exists()
+    return lacks_platform and Organisation.load_review_mode() == ReviewMode.FIVE_ROLES

@@ -118,3 +118,13 @@ def test_statuses_from_the_error_table_leave_the_blank_for_the_list(draft, ann):
     save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
     page = text(sign_in(ann).get(reverse("design", args=[draft.integration.slug])))
     assert "That only follows from the error table. The statuses to retry:" in page
+
+
+def test_an_unticked_lead_stays_a_member(catalog, cora, ada):
+    client, url = sign_in(ada), reverse("team-edit", args=["checkout"])
+    shown = client.get(url).context["form"]
+    assert cora.pk in shown["leads"].value()
+
+    edit(client, url, {"name": "Checkout", "members": shown["members"].value()})
+
+    assert list(cora.memberships.values_list("team__slug", "is_lead")) == [("checkout", False)]

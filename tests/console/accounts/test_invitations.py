@@ -1,5 +1,6 @@
 """Several people are invited in one form."""
 
+import re
 from datetime import timedelta
 
 import pytest
@@ -9,7 +10,8 @@ from django.utils import timezone
 
 from registry.accounts import delegations, invitations, people, tokens
 from registry.accounts.people import Access
-from registry.models import Delegation, Person, Team
+from registry.catalog import entries
+from registry.models import Delegation, Event, Person, Team
 from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.change_sets.steps import deliver_mails
@@ -150,3 +152,77 @@ def test_a_column_of_roles_preselects_those_that_exist(ada):
     page = sign_in(ada).post("/people/invite/", {"addresses": pasted})
     assert [row["role"].value() for row in page.context["form"].rows] == ["lead-architects", "approvers", ""]
     assert "“Queen” is not a role here." in text(page)
+
+
+@pytest.fixture
+def without_mail_server(settings, tmp_path):
+    backend = "django.core.mail.backends.filebased.EmailBackend"
+    settings.MAILERS = {"default": {"BACKEND": backend, "OPTIONS": {"file_path": tmp_path}}}
+
+
+def list_shown_links(page):
+    return re.findall(r"/sign-in/invitation/[^<\s]+", page.content.decode())
+
+
+def test_with_a_mail_server_no_link_is_shown(ada):
+    assert list_shown_links(invite(sign_in(ada), "nina@example.com")) == []
+
+
+def test_without_a_mail_server_only_a_new_account_has_its_link_shown(without_mail_server, ada, ann):
+    people.set_active(ann, is_active=False, by=ada)
+
+    page = invite(sign_in(ada), f"{ann.email} nina@example.com", {"action": "reactivate"})
+
+    [link] = list_shown_links(page)
+    assert f"existing account isn't shown: {ann.email}" in text(page)
+    assert "no-store" in page["Cache-Control"]
+    assert Client().post(link, NEW_PASSWORD_FORM).status_code == 302
+    assert Person.objects.get(username="nina").has_usable_password()
+
+
+def test_no_way_to_invite_an_existing_account_shows_its_link(without_mail_server, ada, ann, tmp_path):
+    client = sign_in(ada)
+    fields = form(client.post(PAGE, {"addresses": "nina@example.com"}))
+    assert list_shown_links(client.post(PAGE, fields))
+    nina = Person.objects.get(username="nina")
+    people.set_active(ann, is_active=False, by=ada)
+
+    pages = [
+        client.post(PAGE, fields),
+        client.get(reverse("person", args=[nina.pk])),
+        client.post(reverse("person-invite-again", args=[nina.pk]), follow=True),
+        client.post(reverse("person-lost-device", args=[nina.pk]), follow=True),
+        invite(client, ann.email, {"action": "reactivate"}),
+    ]
+
+    assert [(page.status_code, list_shown_links(page)) for page in pages] == [(200, [])] * 5
+    assert f"so the invitation is written to a file in {tmp_path}." in text(pages[-1])
+
+
+def test_an_invitation_marks_a_new_platform_team(ada):
+    client = sign_in(ada)
+
+    invite(client, "ivy@example.com", {"teams": "Infra", "announced_teams": "Infra", "is_platform": "on"})
+
+    assert Team.objects.get().is_platform
+    assert "is_platform" not in client.post(PAGE, {"addresses": "tom@example.com"}).context["form"].rows[0].fields
+    assert "No active" not in text(client.get(reverse("team", args=["infra"])))
+    people.set_active(Person.objects.get(username="ivy"), is_active=False, by=ada)
+    assert "No active member" in text(client.get(reverse("team", args=["infra"])))
+
+
+def test_an_invitation_marks_an_existing_team_and_keeps_its_other_values(ada):
+    entries.save_team(slug="infra", name="Infra", contact="#infra", is_security=True, by=ada)
+
+    invite(sign_in(ada), "ivy@example.com", {"teams": "Infra", "is_platform": "on"})
+
+    assert Team.objects.values_list("is_platform", "is_security", "contact").get() == (True, True, "#infra")
+    assert Event.objects.filter(kind="team.changed").count() == 1
+
+
+@pytest.mark.parametrize("teams", ["", "Infra, Shop"])
+def test_the_platform_team_is_exactly_one_team(ada, teams):
+    page = invite(sign_in(ada), "ivy@example.com", {"teams": teams, "announced_teams": teams, "is_platform": "on"})
+
+    assert (page.status_code, Team.objects.count()) == (400, 0)
+    assert "Name exactly one team" in text(page)

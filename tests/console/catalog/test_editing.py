@@ -240,8 +240,8 @@ def test_catalog_page_query_counts_are_constant(by_ann: Client, approved: Integr
 def test_a_teams_form_lists_its_own_people_first(by_ada, catalog, paul):
     page = by_ada.get(reverse("team-edit", args=[paul.memberships.get().team.slug]))
     first_lead, *other_names = marks.read(page, "label:has([name=leads])")
-    member_names = marks.read(page, "label:has([name=members])")
-    assert first_lead.endswith("(paul)")
+    first_member, *member_names = marks.read(page, "label:has([name=members])")
+    assert first_lead == first_member and first_lead.endswith("(paul)")
     assert other_names == sorted(other_names) and member_names == sorted(member_names)
 
 

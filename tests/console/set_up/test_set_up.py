@@ -23,7 +23,6 @@ from registry.models import (
 from registry.set_up import organisation
 from server import prepare
 from tests import database, letters, sample_data, telemetry
-from tests.console.accounts.steps import invite
 from tests.console.browsing import edit, sign_in, text
 from tests.queries import QueryLimit
 
@@ -126,13 +125,6 @@ def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, setti
     assert "Set up Acme" in text(browser.get("/"))
     settings.OIDC_ISSUER = "https://id.example.com"
     assert "Set up Acme" not in text(browser.get("/"))
-
-
-def test_an_invitation_without_a_mail_server_says_where_it_is(set_up, settings, tmp_path):
-    backend = "django.core.mail.backends.filebased.EmailBackend"
-    settings.MAILERS = {"default": {"BACKEND": backend, "OPTIONS": {"file_path": tmp_path}}}
-    page = invite(set_up, "Bob Brown <bob@example.com>")
-    assert f"No mail server is set up (EMAIL_URL), so the invitation is written to a file in {tmp_path}." in text(page)
 
 
 @pytest.mark.slow
