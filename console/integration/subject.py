@@ -36,7 +36,7 @@ TABS = {
     "Overview": ("", {"overview", "monitoring", "observations"}),
     "Design": ("design/", {"design", "descriptions", "exports"}),
     "Live settings": ("live/", {"live"}),
-    "Changes": ("changes/", {"changes", "history", "review"}),
+    "Reviews": ("changes/", {"changes", "history", "review"}),
     "Dead letters": ("dead-letters/", {"dead-letters"}),
 }
 """The tabs, with their paths below the integration's address and the names of their pages."""
