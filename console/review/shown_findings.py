@@ -37,14 +37,18 @@ class ShownFindings:
     accepted_before: Group
     """The warnings that the compared text had with the same words and the same reason."""
     hints: Group
+    """What could be added. Only the author gets these."""
 
 
-def group_findings(view: DocumentView, review: Review, earlier_round: Review | None) -> ShownFindings:
+def group_findings(
+    view: DocumentView, review: Review, earlier_round: Review | None, *, is_author: bool
+) -> ShownFindings:
     earlier = {_identify(stored, earlier_round) for stored in earlier_round.findings} if earlier_round else set()
     accepted, accepted_before, hints = [], [], []
     for stored in scoping.redact_stored(review.findings):
         if stored["severity"] == Severity.HINT:
-            hints.append(stored)
+            if is_author:
+                hints.append(stored)
         elif _identify(stored, review) in earlier:
             accepted_before.append(stored)
         else:

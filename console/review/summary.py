@@ -59,7 +59,9 @@ def build_context(
             *policy_picture.draw_changes(view.before, view.record),
             *message_picture.draw_changes(view.before, view.record),
         ],
-        "findings": shown_findings.group_findings(view, review, compared_round or approval),
+        "findings": shown_findings.group_findings(
+            view, review, compared_round or approval, is_author=view.user == review.submitted_by
+        ),
         "description_changes": list_description_changes(base, version, verdict),
         "lost_values": taking_up.group_losses(taking_up.list_review_losses(review)) if review.is_open else [],
         "left_behind": own_urls.list_left_behind(review.integration, base.record, review.record)

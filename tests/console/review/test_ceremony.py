@@ -52,7 +52,7 @@ def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
 
 
 @pytest.mark.slow
-def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, ada, ann, zoe):
+def test_one_reason_submits_all_warnings_and_the_author_keeps_the_checklist(draft, ada, ann):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     save(draft, build_record_with_warnings(), ann)
     browser = sign_in(ann)
@@ -61,7 +61,7 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 400
     browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1
-    assert "Service levels: RTO (acceptable downtime), RPO" in text(sign_in(zoe).get(REVIEW))
+    assert "Service levels: RTO (acceptable downtime), RPO" in text(browser.get(REVIEW))
 
 
 @pytest.mark.long("review")

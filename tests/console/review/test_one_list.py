@@ -178,7 +178,8 @@ def test_without_stated_retries_no_worst_case_is_claimed(draft, ann, cora):
     submit(document, ann)
     page = parse(sign_in(cora).get(REVIEW).content)
     assert read_text(page.select_one(".connections")).endswith("No retries are stated.")
-    [line] = page.select("[data-hints]")
+    assert not page.select("[data-hints]")
+    [line] = parse(sign_in(ann).get(REVIEW).content).select("[data-hints]")
     assert "Overview: Impact if down · " in read_text(line)
     assert read_text(line.summary).startswith("What the author could still add") and "Could add" not in read_text(page)
 
