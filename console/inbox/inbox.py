@@ -54,7 +54,7 @@ def inbox(request: PageRequest) -> HttpResponse:
     if present.has_visits:
         waiting["changed"] = load_changed_visits(by)
     listed_pages = {get_page(task.url) for task in tasks}
-    changes = list(describe_changes(waiting["changed"]))
+    changes = list(describe_changes(waiting["changed"], tasks))
     rows = merge_rows([*tasks, *(change for change in changes if get_page(change.url) in listed_pages)])
     latest_notices = list(Notice.objects.filter(person=by)[:MAX_NOTICES]) if present.has_notices else []
     news = list_news(latest_notices, changes, listed_pages)

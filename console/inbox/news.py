@@ -7,12 +7,13 @@ from django.urls import reverse
 
 from console.notifications import notices
 from registry.design.phrases import format_count
-from registry.inbox.action_rows import NEWS, ActionRow, get_page
+from registry.inbox.action_rows import NEWS, ActionRow, Task, get_page
 from registry.inbox.pending_rows import MAX_ROWS
 from registry.inbox.upkeep_tasks import select_stuck_reviews
 from registry.models import Integration, Notice
 from registry.models.inbox import select_recently_approved
 from registry.notifications import kinds
+from registry.notifications.task_kinds import TaskKind
 
 MAX_RECENT = 5
 
@@ -48,17 +49,20 @@ def _drop_mended_reviews(latest_notices: list[Notice]) -> list[Notice]:
     return [notice for notice in latest_notices if notice not in ids or ids[notice] in stuck_ids]
 
 
-def describe_changes(visits: Iterable[Any]) -> Iterator[ActionRow]:
+def describe_changes(visits: Iterable[Any], tasks: Iterable[Task]) -> Iterator[ActionRow]:
     """Yield a row for each review with news since the user's last visit. `newer` is a version submitted since."""
+    returned_urls = {task.url for task in tasks if task.kind == TaskKind.REVISE}
     for visit in visits:
+        url = reverse("review", args=[visit.revision.integration.slug])
         news = []
         if visit.newer:
             news.append("Submitted again since you saw it")
-        elif visit.review.ended_by:
+        elif visit.review.ended_by and url not in returned_urls:
             news.append(f"{visit.review.get_state_display()} by {visit.review.ended_by.name}")
         if visit.comments:
             news.append(format_count(visit.comments, "comment"))
-        url = reverse("review", args=[visit.revision.integration.slug])
+        if not news:
+            continue
         if visit.comments and not visit.newer:
             url += "#discussion"
         yield ActionRow(
