@@ -9,12 +9,13 @@ from rest_framework.request import Request
 
 from api.auth import get_person
 from api.endpoints import Endpoint
-from api.missing_roles import list_missing_roles
 from api.openapi_decorators import MORE, describe
 from api.query_params import MAX_UNPAGED
-from api.shapes import MissingRole, Shape
+from api.review_waits import list_missing_roles, serialize_waits
+from api.shapes import MissingRole, ReviewWait, Shape
 from registry.inbox.tasks import load_task_rows
 from registry.models import Review, Token
+from registry.signing import waits
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten
 
@@ -36,6 +37,8 @@ class WaitingReview(Shape):
     """In `to_sign`: the role in which you can sign, perhaps for someone who is away. Null in `submitted`."""
     missing_roles: list[MissingRole]
     """All roles that still have to sign."""
+    waits: list[ReviewWait]
+    """What it waits for, and who can end each wait."""
     page: str
     """The console page on which people sign."""
 
@@ -86,7 +89,7 @@ class Caller(Shape):
     token: CallerToken | None
     """The token that you sent. Null with a session of the console."""
     to_sign: list[WaitingReview]
-    """The reviews that you can sign, oldest first, including those of change sets."""
+    """The reviews that you can sign now, oldest first, including those of change sets."""
     submitted: list[WaitingReview]
     """Your own open reviews, oldest first."""
     tasks: list[InboxTask]
@@ -110,15 +113,14 @@ class Me(Endpoint):
             roles=sorted(by.groups.values_list("name", flat=True)),
             teams=sorted(by.memberships.values_list("team__slug", flat=True)),
             token=token,
-            to_sign=_serialize_reviews(Review.objects.waiting_for(by)),
+            to_sign=_serialize_reviews(waits.select_to_sign(by)),
             submitted=_serialize_reviews(Review.objects.open().filter(submitted_by=by)),
             tasks=[InboxTask.from_attributes(task, page=task.url) for task in tasks],
         )
 
 
 def _serialize_reviews(reviews: QuerySet[Any]) -> list[WaitingReview]:
-    with_documents = reviews.defer(None).select_related(None).select_related("integration", "submitted_by")
-    oldest_first = with_documents.prefetch_related("sign_offs").order_by("submitted_at", "id")
+    oldest_first = waits.select_with_facts(reviews).order_by("submitted_at", "id")
     return [
         WaitingReview.from_attributes(
             review,
@@ -126,7 +128,8 @@ def _serialize_reviews(reviews: QuerySet[Any]) -> list[WaitingReview]:
             submitted_by=review.submitted_by.username,
             your_role=getattr(review, "role", None),
             missing_roles=list_missing_roles(review),
+            waits=serialize_waits(review_waits),
             page=build_path("review", review.integration.slug),
         )
-        for review in shorten(oldest_first, MAX_UNPAGED, "reviews")
+        for review, review_waits in waits.load_waits(shorten(oldest_first, MAX_UNPAGED, "reviews")).items()
     ]

@@ -60,6 +60,21 @@ class MissingRole(Shape):
     """For a lead's role: the teams whose leads can sign next."""
 
 
+class ReviewWait(Shape):
+    """Something that has to happen before a review is approved."""
+
+    action: str = Field(examples=["sign"])
+    """`sign`, `answer` or `resolve` a comment, `resubmit` the version, or `mend`: an administrator adds people."""
+    people: list[str] = Field(examples=[["paul"]])
+    """The usernames of those who can do it, including delegates. May be empty."""
+    role: str | None = Field(examples=["provider_lead"])
+    """The role to sign."""
+    thread: int | None
+    """The ID of the comment's thread."""
+    is_held: bool
+    """Whether it is the last signature, and has to wait until the comments are resolved."""
+
+
 class FieldProblem(Shape):
     """An invalid value."""
 

@@ -7,13 +7,14 @@ from django.db.models import QuerySet
 from api import shapes
 from api.authoring import shapes as record_shapes
 from api.endpoints import build_integration_url
-from api.missing_roles import list_missing_roles
+from api.review_waits import list_missing_roles, serialize_waits
 from registry.access import scoping
 from registry.authoring import verdicts
 from registry.design.compatibility import Effect
 from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
+from registry.signing.waits import find_waits
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "project", "state", "type", "criticality", "purpose", "owner__username", "custom_fields"),
@@ -117,6 +118,7 @@ def serialize_review(row: Review) -> record_shapes.Review:
         submitted_by=row.submitted_by.username,
         ended_by=row.ended_by and row.ended_by.username,
         missing_roles=list_missing_roles(row),
+        waits=serialize_waits(find_waits(row)),
         sign_offs=[record_shapes.Signature.from_attributes(sign_off) for sign_off in row.sign_offs.all()],
     )
 

@@ -10,6 +10,7 @@ from api.shapes import (
     MissingRole,
     Page,
     ReviewState,
+    ReviewWait,
     RevisionState,
     Shape,
     Text,
@@ -313,6 +314,8 @@ class Review(Shape):
     """The signatures in chronological order, including void ones."""
     missing_roles: list[MissingRole]
     """The roles that still have to sign. Empty once the round has ended."""
+    waits: list[ReviewWait]
+    """What it waits for, and who can end each wait. Empty once the round has ended."""
 
 
 class Reviews(Shape):

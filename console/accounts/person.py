@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import Exists, OuterRef
+from django.db.models import Exists, OuterRef, Q
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect
 
@@ -18,11 +18,12 @@ from console.current_user import get_user
 from console.forms import edit_pages
 from console.forms.form_pages import FormData
 from console.requests import PageRequest
-from registry.access import permissions, signers
+from registry.access import permissions
 from registry.accounts import holdings, people
 from registry.audit import person_history
 from registry.models import Event, Membership, Person, Review, filter_acting
 from registry.operations import delivery_problems
+from registry.signing import waits
 from registry.support.shortening import shorten
 
 MAX_ROWS = 20
@@ -88,18 +89,17 @@ def _build_context(person: Person, by: Person) -> dict[str, Any]:
     return context
 
 
-def _list_waiting_reviews(person: Person) -> list[tuple[Review, bool]]:
-    """Return the reviews that wait for the person's signature, each with whether no one else can give it."""
-    waiting = Review.objects.waiting_for(person).select_related("integration__in_force", "submitted_by")
-    waiting = waiting.defer("integration__in_force__document", "integration__search_text").prefetch_related("sign_offs")
-    reviews = shorten(waiting, MAX_ROWS, "reviews")
-    if not reviews:
-        return []
-    candidates = signers.load_candidates(reviews)
+def _list_waiting_reviews(person: Person) -> list[tuple[Review, bool, bool]]:
+    """Return the reviews that wait for the person, each with whether a comment does, and whether only they can sign."""
+    with_comments = waits.load_own_waits(person, may_approve=permissions.may_release(person)).comments
+    is_waiting = Q(pk__in=Review.objects.waiting_for(person).values("pk"))
+    is_waiting |= Q(pk__in=[review.pk for review in with_comments])
+    reviews = waits.select_with_facts(Review.objects.filter(is_waiting)).order_by("submitted_at", "id")
     rows = []
-    for review in reviews:
-        awaited = signers.list_awaited_signers(review, candidates)
-        rows.append((review, any(set(signing_people) == {person} for _, signing_people in awaited)))
+    for review, review_waits in waits.load_waits(shorten(reviews, MAX_ROWS, "reviews")).items():
+        if own_waits := [wait for wait in review_waits if person in wait.everyone]:
+            is_only_signer = any(wait.role and wait.people == (person,) for wait in own_waits)
+            rows.append((review, any(wait.thread for wait in own_waits), is_only_signer))
     return rows
 
 

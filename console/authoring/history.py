@@ -8,6 +8,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
+from console import wait_texts
 from console.authoring import timeline
 from console.authoring.drafts import render_no_draft
 from console.comparisons.comparison import Comparison
@@ -17,12 +18,12 @@ from console.integration import subject
 from console.integration.environment_menu import Choice, build_menu
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.access.signers import list_awaited_signers
 from registry.authoring import revisions
 from registry.design.phrases import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
-from registry.models import DraftAside, Environment, Integration, Revision, Version
+from registry.models import DraftAside, Environment, Integration, Person, Revision, Version
+from registry.signing.waits import find_waits
 from registry.support.errors import DomainError, Invalid, Stale
 
 STALE = "The draft was saved again since you opened this page, so nothing was restored. Check the updated preview."
@@ -49,7 +50,7 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
         "environment": environment,
         "versions": timeline.list_comparable_versions(integration),
         "may_release": permissions.may_release(by) and integration.state != Integration.State.RETIRED,
-        **({} if before else _describe_open_version(integration)),
+        **({} if before else _describe_open_version(integration, by)),
     }
     if integration.served:
         menu = build_menu(integration, environments, environment)
@@ -62,7 +63,7 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
     return render(request, "console/authoring/history.html", context)
 
 
-def _describe_open_version(integration: Integration) -> dict[str, Any]:
+def _describe_open_version(integration: Integration, by: Person) -> dict[str, Any]:
     """Return the draft or the version in review for the top of the page, or {} if there is neither."""
     current = integration.current
     assert current is not None
@@ -75,7 +76,7 @@ def _describe_open_version(integration: Integration) -> dict[str, Any]:
         "open_version": current,
         "open_review": review,
         "size": timeline.get_recorded_size(review),
-        "awaited": list_awaited_signers(review),
+        "awaited": wait_texts.list_rows(find_waits(review), by),
     }
 
 

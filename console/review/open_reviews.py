@@ -7,13 +7,15 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_POST, require_safe
 
+from console import wait_texts
 from console.current_user import get_user
 from console.lists.listings import read_cursor
 from console.requests import PageRequest
-from registry.access import permissions, signers
+from registry.access import permissions
 from registry.design.diff.consequence import format_names
 from registry.models import Review, paginate
 from registry.review import reminders
+from registry.signing import waits
 from registry.support.errors import Conflict
 
 PAGE_SIZE = 25
@@ -23,21 +25,18 @@ PAGE_SIZE = 25
 def open_reviews(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     recent_reminders = reminders.select_recent_reminders().filter(review=OuterRef("pk"))
-    reviews = Review.objects.open().select_related("integration__in_force", "submitted_by")
-    reviews = reviews.defer("integration__in_force__document", "integration__search_text").prefetch_related("sign_offs")
+    reviews = waits.select_with_facts(Review.objects.open())
     reviews = reviews.annotate(reminded_at=Subquery(recent_reminders.values("at")[:1]))
     page = paginate(reviews, order="id", cursor=read_cursor(request.GET), size=PAGE_SIZE)
-    candidates = signers.load_candidates(page.rows)
     may_remind = permissions.may_comment(by)
     rows = []
-    for review in page.rows:
-        awaited = signers.list_awaited_signers(review, candidates)
+    for review, review_waits in waits.load_waits(page.rows).items():
         rows.append(
             {
                 "review": review,
-                "awaited": [(role, format_names(person.name for person in people)) for role, people in awaited],
+                "awaited": wait_texts.list_rows(review_waits, by),
                 "is_overdue": review.due_at < timezone.now(),
-                "may_remind": may_remind and any(set(people) - {by} for _, people in awaited),
+                "may_remind": may_remind and reminders.list_remindable(review_waits, by),
             }
         )
     return render(request, "console/review/open_reviews.html", {"page": page, "rows": rows})

@@ -5,7 +5,7 @@ one signature covers, which are two for the lead of a team on both sides.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial, wraps
 from http import HTTPStatus
 from typing import Any
@@ -15,8 +15,10 @@ from django.db.models import F
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
+from django.utils import timezone
 from django.views.decorators.http import require_POST, require_safe
 
+from console import wait_texts
 from console.current_user import get_user
 from console.error_pages import get_status
 from console.forms.action_forms import ActionForm, TextField
@@ -27,27 +29,36 @@ from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round
 from registry.access import permissions, withholding
 from registry.access.permissions import RoleOffer
-from registry.access.signers import Absence, Signers, find_absences, get_signed_ids, list_signers
+from registry.access.signers import Candidates, Signers, choose_signers, load_candidates
 from registry.authoring import across, consumers, verdicts
 from registry.design.diff.kept_values import list_kept_values
 from registry.design.phrases import join_words
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import (
+    Delegation,
     Integration,
     Person,
     Review,
     Role,
     SignOff,
+    Thread,
     Version,
     Visit,
     to_version,
 )
 from registry.releases.forecasts import Forecast, forecast_approval
-from registry.review import real_calls, reviews, viewed
+from registry.review import real_calls, reminders, reviews, viewed
 from registry.review.traffic import load_kept_traffic, load_traffic
-from registry.signing import coverage
+from registry.signing import coverage, waits
 from registry.support.errors import DomainError, Invalid
+
+
+@dataclass(frozen=True, slots=True)
+class Absence:
+    delegation: Delegation
+    has_delegate: bool
+    """Whether the delegate can sign this role of this review."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,8 +73,8 @@ class RoleStatus:
     """The voided signatures of this round and of earlier rounds of the same revision."""
     changed_sections: tuple[str, ...] = ()
     """The role's sections that changed since this user signed for it in an earlier round."""
-    signer_ids: frozenset[int] = frozenset()
-    """The IDs of users who have already signed this review."""
+    awaited_people: tuple[Person, ...] = ()
+    """Those who can still sign for the role in their own name."""
     meanings: tuple[str, ...] = ()
     """What the user confirms by signing."""
     roles_left_empty: tuple[Role, ...] = ()
@@ -76,20 +87,8 @@ class RoleStatus:
         return self.offer.role
 
     @property
-    def awaited_people(self) -> list[Person]:
-        """Those who can still sign for the role."""
-        return [person for person in self.signers.people if person.pk not in self.signer_ids]
-
-    @property
     def waits_for(self) -> str:
         return join_words((person.name for person in self.awaited_people), "or")
-
-    @property
-    def awaited_text(self) -> str:
-        """Who is missing, or the role if nobody can sign for it."""
-        if self.offer.allowed:
-            return "you"
-        return self.waits_for or str(self.role.label)
 
     @property
     def missing(self) -> int:
@@ -242,21 +241,24 @@ def _build_signing_context(
     """Return who has signed, what this user can sign, and whether they can end the review."""
     by = get_user(request)
     is_open = selected_round.is_open
-    signers = list_signers(selected_round, selected_round.minimums)
-    remaining = coverage.assess(selected_round, signers) if is_open else coverage.Coverage(())
-    seats = _build_seats(by, selected_round, rounds, signers, remaining)
+    candidates = load_candidates([selected_round])
+    review_waits = waits.find_waits(selected_round, candidates)
+    seats, shortages = _build_seats(by, selected_round, rounds, candidates, review_waits)
     offers = [seat.offer for seat in seats]
     open_seats = [seat for seat in seats if is_open and seat.missing and seat.offer.allowed]
     # The lead of a team on both sides has one form for both roles.
     open_seats = [seat for seat in open_seats if not (seat.offer.other_side and seat.role == Role.PROVIDER_LEAD)]
     signs_last = bool(open_seats) and sum(seat.missing for seat in seats) == len(open_seats[0].offer.parts)
     has_signed = "signed" in request.GET
-    next_to_sign = Review.objects.waiting_for(by).exclude(pk=selected_round.pk).first() if has_signed else None
+    next_to_sign = waits.select_to_sign(by).exclude(pk=selected_round.pk).first() if has_signed else None
     forecast = forecast_approval(selected_round.integration, selected_round.record) if is_open else Forecast([])
     return {
         "verdict": verdict,
         "seats": seats,
-        "awaited": list(dict.fromkeys(seat.awaited_text for seat in seats if is_open and seat.missing)),
+        "awaited": wait_texts.describe_waits(review_waits, by) if is_open else "",
+        "is_overdue": selected_round.due_at < timezone.now(),
+        "is_held_up": any(wait.is_obstacle or wait.is_held for wait in review_waits),
+        "can_remind": bool(reminders.list_remindable(review_waits, by)),
         "yours": open_seats,
         "last": describe_last_signature(selected_round, verdict, forecast) if signs_last else None,
         "forecast": forecast,
@@ -264,7 +266,7 @@ def _build_signing_context(
         "has_signed": has_signed,
         "signed": sum(len(seat.valid) for seat in seats),
         "required": selected_round.required_signature_count,
-        "shortages": remaining.shortages,
+        "shortages": shortages,
         "may_fix": is_open and permissions.may_manage_approval_rules(by),
         "may_ask_everyone": is_open and permissions.is_review_approver(by, selected_round, offers),
         "may_withdraw": is_open and permissions.may_withdraw(by, selected_round),
@@ -292,50 +294,53 @@ def describe_last_signature(open_review: Review, verdict: verdicts.Verdict, fore
     """Describe what happens to an open review when its last missing signature is given."""
     major, minor = reviews.compute_approved_version(open_review.revision.based_on, open_review.revision, verdict)
     names = tuple(environment.name for environment in forecast.released_environments)
-    return LastSignature(f"{major}.{minor}", names, reviews.count_blocking_threads(open_review))
+    open_threads = Thread.objects.blocking().filter(revision=open_review.revision_id)
+    return LastSignature(f"{major}.{minor}", names, open_threads.count())
 
 
 def _build_seats(
-    by: Person, selected_round: Review, rounds: list[Review], signers: list[Signers], remaining: coverage.Coverage
-) -> list[RoleStatus]:
+    by: Person, selected_round: Review, rounds: list[Review], candidates: Candidates, review_waits: list[waits.Wait]
+) -> tuple[list[RoleStatus], list[coverage.Shortage]]:
+    signers = choose_signers(selected_round, selected_round.minimums, candidates)
+    remaining = coverage.assess(selected_round, signers) if selected_round.is_open else coverage.Coverage(())
     rounds_so_far = [
         candidate
         for candidate in rounds
         if candidate.revision_id == selected_round.revision_id and candidate.round <= selected_round.round
     ]
     sign_offs = [sign_off for past_round in rounds_so_far for sign_off in past_round.sign_offs.all()]
-    signer_ids = get_signed_ids(selected_round)
     offers = {offer.role: offer for offer in permissions.list_role_offers(by, selected_round)}
+    waits_by_role = {wait.role: wait for wait in review_waits}
     seats = []
     for role_signers in signers:
-        role_sign_offs = [sign_off for sign_off in sign_offs if sign_off.role == role_signers.role]
+        role = role_signers.role
+        role_sign_offs = [sign_off for sign_off in sign_offs if sign_off.role == role]
         valid = tuple(sign_off for sign_off in role_sign_offs if sign_off.voided_at is None)
         voided = tuple(sign_off for sign_off in role_sign_offs if sign_off.voided_at is not None)
         changed_sections = _list_changed_sections(
             selected_round, [sign_off for sign_off in voided if sign_off.person_id == by.pk]
         )
+        wait = waits_by_role.get(role)
         seats.append(
             RoleStatus(
                 role_signers,
-                offers[role_signers.role],
-                selected_round.minimums[role_signers.role],
+                offers[role],
+                selected_round.minimums[role],
                 valid,
                 voided,
                 changed_sections,
-                signer_ids,
-                tuple(selected_round.get_meaning(part.role) for part in offers[role_signers.role].parts),
-                tuple(remaining.find_roles_left_empty(by, role_signers.role)),
+                wait.people if wait else (),
+                tuple(selected_round.get_meaning(part.role) for part in offers[role].parts),
+                tuple(remaining.find_roles_left_empty(by, offers[role])),
+                _list_absences(wait, candidates) if wait and not by.is_restricted else (),
             )
         )
-    if not selected_round.is_open or by.is_restricted:
-        return seats
-    return _add_absences(seats, selected_round)
+    return seats, remaining.shortages
 
 
-def _add_absences(seats: list[RoleStatus], open_review: Review) -> list[RoleStatus]:
-    awaited = {seat.role: seat.awaited_people for seat in seats if seat.missing}
-    absences = find_absences(open_review, awaited)
-    return [replace(seat, absences=tuple(absences.get(seat.role, ()))) for seat in seats]
+def _list_absences(wait: waits.Wait, candidates: Candidates) -> tuple[Absence, ...]:
+    delegations = [delegation for delegation in candidates.delegations if delegation.holder in wait.people]
+    return tuple(Absence(delegation, delegation.delegate in wait.everyone) for delegation in delegations)
 
 
 def _list_changed_sections(selected_round: Review, sign_offs: list[SignOff]) -> tuple[str, ...]:

@@ -34,6 +34,8 @@ from registry.review import real_calls, reviews
 from registry.review.traffic import load_traffic
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
+OWN_THREAD_CHOICES = {"on": True, "off": False}
+
 
 class SignatureForm(ActionForm):
     """What is signed. These values are kept during a single sign-on, so the password is not among them."""
@@ -44,7 +46,7 @@ class SignatureForm(ActionForm):
     forecast = TextField()
     meaning = TextField()
     resolve_own = TextField()
-    """Set if the signer's own open threads are resolved with the signature."""
+    """What becomes of the signer's own open threads: one of `OWN_THREAD_CHOICES`."""
 
 
 class PasswordForm(ActionForm):
@@ -135,7 +137,7 @@ def _sign(
     by = get_user(request)
     password = PasswordForm.read(request)["password"]
     seen = form["seen"]
-    resolve_own = bool(form.get("resolve_own"))
+    resolve_own = OWN_THREAD_CHOICES.get(form.get("resolve_own", ""))
     try:
         sign_off = reviews.sign(
             review,
@@ -149,7 +151,7 @@ def _sign(
             resolve_own=resolve_own,
             carry_over=carried,
         )
-    except StalePlan as error:
+    except (StalePlan, reviews.UndecidedThreads) as error:
         return _render_page(
             request, integration, review, offer, carried=carried, resolve_own=resolve_own, error=error, status=409
         )
@@ -205,7 +207,7 @@ def _render_page(
     offer: RoleOffer,
     *,
     carried: bool,
-    resolve_own: bool = False,
+    resolve_own: bool | None = None,
     error: DomainError | None = None,
     status: int = 200,
 ) -> HttpResponse:

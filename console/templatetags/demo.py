@@ -63,8 +63,8 @@ def list_demo_signers(seats: list[RoleStatus], user: Person) -> list[Person]:
     for seat in seats:
         if not seat.missing or seat.offer.allowed:
             continue
-        for person in seat.signers.people:
-            if person.pk not in seat.signer_ids and person not in (user, *signers) and demo_password(person):
+        for person in seat.awaited_people:
+            if person not in (user, *signers) and demo_password(person):
                 signers.append(person)
                 break
     return signers

@@ -1,8 +1,9 @@
 """Determines who can sign each role of a review, before and during the review."""
 
-from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable
+from copy import copy
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any
 
 from django.contrib.postgres.expressions import ArraySubquery
@@ -16,12 +17,14 @@ from registry.models import (
     TEAM_ROLES,
     Contribution,
     Delegation,
-    Integration,
     Membership,
+    Organisation,
     Person,
     Review,
+    ReviewMode,
     Role,
     Team,
+    Thread,
     filter_acting,
     filter_by_permission,
 )
@@ -77,35 +80,69 @@ class Signers:
         return ", ".join(person.name for person in self.people)
 
 
-@dataclass(frozen=True, slots=True)
-class Absence:
-    delegation: Delegation
-    has_delegate: bool
-    """Whether the delegate can sign this role of this review."""
-
-
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Candidates:
-    """Everyone who might sign some reviews."""
+    """Everyone who might sign some reviews, or resolve their comments."""
 
     members: list[Membership]
-    people: list[Person]
-    """Approvers and authors, with `is_approver`, and the integrations whose change they wrote as `edited_ids`."""
-    visible_ids: dict[Person, set[int]]
-    """The integrations that each external person sees."""
+    people: dict[int, Person]
+    """Those who may change anything, by ID. Each has `is_approver`, the integrations whose change they wrote as
+    `edited_ids`, and those that they see as `visible_ids`, which is None unless they are external.
+    """
+    has_alone_reviews: bool
 
-    def may_see(self, person: Person, review: Review) -> bool:
-        return person not in self.visible_ids or review.integration_id in self.visible_ids[person]
+    @cached_property
+    def delegations(self) -> list[Delegation]:
+        """Those of all who are away now."""
+        in_force = Delegation.objects.in_force(timezone.now())
+        return list(in_force.select_related("holder", "delegate").order_by("starts_at", "id"))
 
-    def may_approve(self, person: Person, review: Review) -> bool:
-        return bool(vars(person)["is_approver"]) and review.integration_id not in vars(person)["edited_ids"]
+    @cached_property
+    def is_alone_allowed(self) -> bool:
+        return self.has_alone_reviews and Organisation.load_review_mode() == ReviewMode.ALONE
+
+    def may_act(self, person_id: int, review: Review) -> bool:
+        if person_id not in self.people:
+            return False
+        visible_ids = vars(self.people[person_id])["visible_ids"]
+        return visible_ids is None or review.integration_id in visible_ids
+
+    def is_present(self, person_id: int, review: Review) -> bool:
+        """Whether they may act, and are neither away nor a machine account."""
+        is_away = any(delegation.holder_id == person_id for delegation in self.delegations)
+        return self.may_act(person_id, review) and not is_away and not self.people[person_id].is_machine
+
+    def list_approvers(self, review: Review) -> tuple[Person, ...]:
+        """Return the approvers who haven't edited the change."""
+        approvers = []
+        for person in self.people.values():
+            facts = vars(person)
+            has_edited = review.integration_id in facts["edited_ids"]
+            if facts["is_approver"] and not has_edited and self.may_act(person.pk, review):
+                approvers.append(person)
+        return tuple(approvers)
+
+    def get_signer(self, person_id: int, review: Review) -> permissions.Signer:
+        person = self.people[person_id]
+        held = [delegation for delegation in self.delegations if delegation.delegate_id == person_id]
+        return permissions.Signer(
+            person,
+            [delegation for delegation in held if delegation.holder_id in self.people],
+            self.members,
+            is_auditor=False,
+            is_approver=vars(person)["is_approver"],
+            has_edited=review.integration_id in vars(person)["edited_ids"],
+            is_alone_allowed=self.is_alone_allowed,
+        )
 
 
 def load_candidates(reviews: Collection[Review], *, without_draft: bool = False) -> Candidates:
     """The number of queries doesn't depend on the number of reviews."""
     teams = set().union(*map(_list_named_teams, reviews))
     is_named = Q(team__slug__in=teams) | Q(team__merged_teams__has_any_keys=sorted(teams))
-    memberships = Membership.objects.filter(Q(is_named, is_lead=True) | filter_by_team_role(TEAM_ROLES))
+    delegations = Delegation.objects.in_force(timezone.now())
+    delegates = Q(person__in=delegations.values("holder")) | Q(person__in=delegations.values("delegate"))
+    memberships = Membership.objects.filter(Q(is_named, is_lead=True) | filter_by_team_role(TEAM_ROLES) | delegates)
     memberships = memberships.filter(filter_acting("person"), person__is_machine=False)
     members = list(memberships.select_related("person", "team"))
     contributions = Contribution.objects.none()
@@ -115,19 +152,12 @@ def load_candidates(reviews: Collection[Review], *, without_draft: bool = False)
         contributions = contributions.exclude(revision__in=[review.integration.current_id for review in reviews])
     edited_ids = ArraySubquery(contributions.filter(person=OuterRef("pk")).values("revision__integration"))
     is_approver = filter_by_permission("approve_revision") & Q(is_machine=False)
-    is_author = Q(filter_acting(), pk__in=[review.submitted_by_id for review in reviews])
-    accounts = Person.objects.filter(is_approver | is_author).order_by("username")
-    people: list[Person] = list(accounts.annotate(is_approver=is_approver, edited_ids=edited_ids))
-    # External leads see what their teams are asked to sign. Other external people may not.
-    integration_ids = Integration.objects.filter(pk__in=[review.integration_id for review in reviews]).values_list(
-        "pk", flat=True
-    )
-    visible_ids = {}
-    for person in {*people, *(member.person for member in members)}:
-        if person.is_restricted:
-            with scoping.lift_limits():
-                visible_ids[person] = set(integration_ids.filter(pk__in=scoping.select_own_integrations(person)))
-    return Candidates(members, people, visible_ids)
+    known_ids = {review.submitted_by_id for review in reviews} | {member.person_id for member in members}
+    threads = Thread.objects.filter(revision__in=[review.revision_id for review in reviews], resolved_at=None)
+    is_concerned = is_approver | Q(pk__in=known_ids) | Q(pk__in=threads.values("opened_by"))
+    people = Person.objects.filter(filter_acting(), is_concerned).order_by("username")
+    people = people.annotate(is_approver=is_approver, edited_ids=edited_ids, visible_ids=scoping.select_visible_ids())
+    return Candidates(members, {person.pk: person for person in people}, any(review.is_alone for review in reviews))
 
 
 def _list_named_teams(review: Review) -> set[str]:
@@ -154,11 +184,11 @@ def choose_signers(review: Review, roles: Iterable[Role], candidates: Candidates
     for membership in members:
         if membership.is_lead:
             leads += [(membership.person, slug) for slug in membership.team.list_signed_slugs(review.pk)]
-    people = [person for person in candidates.people if candidates.may_see(person, review)]
-    members = [member for member in members if candidates.may_see(member.person, review)]
-    approvers = [person for person in people if person != author and candidates.may_approve(person, review)]
+    members = [member for member in members if candidates.may_act(member.person_id, review)]
+    approvers = [person for person in candidates.list_approvers(review) if person != author]
+    authors = [author] if candidates.may_act(author.pk, review) else []
     by_role = {
-        Role.AUTHOR: _build_signers(Role.AUTHOR, [author] if author in people else [], "The author has lost access."),
+        Role.AUTHOR: _build_signers(Role.AUTHOR, authors, "The author has lost access."),
         **{role: _build_side_signers(role, teams[role], groups.get(role, ()), leads) for role in teams},
         **{role: _build_team_signers(role, members) for role in TEAM_ROLES},
         Role.APPROVER: _build_signers(Role.APPROVER, approvers, "There is no approver who hasn't edited it."),
@@ -180,30 +210,37 @@ def get_signed_ids(review: Review) -> frozenset[int]:
     return frozenset(key for sign_off in sign_offs for key in (sign_off.person_id, sign_off.authority_id))
 
 
-def list_deputies(review: Review, people: Iterable[Person]) -> dict[Person, Role]:
-    """Return the delegates of these users who may sign the review, each with their first such role."""
-    delegations = Delegation.objects.usable(timezone.now()).filter(holder__in=list(people))
-    roles = {}
-    for delegation in delegations.select_related("delegate"):
-        offers = [offer for offer in permissions.list_role_offers(delegation.delegate, review) if offer.allowed]
-        if offers and scoping.is_visible(review.integration, delegation.delegate):
-            roles[delegation.delegate] = offers[0].role
+def copy_with_signatures(review: Review) -> Review:
+    """The caller's own object must not keep them, because it may go on to sign."""
+    duplicate = copy(review)
+    prefetch_related_objects([duplicate], "sign_offs")
+    return duplicate
+
+
+def find_offers(review: Review, candidates: Candidates) -> dict[Role, dict[Person, permissions.RoleOffer]]:
+    """Return the roles that lack a signature, each with the people whose signature would be accepted."""
+    sign_offs = [sign_off for sign_off in review.sign_offs.all() if sign_off.voided_at is None]
+    offers: dict[Role, dict[Person, permissions.RoleOffer]] = {}
+    for signers in choose_signers(review, review.count_missing_signatures(), candidates):
+        deputies = [delegation.delegate for delegation in candidates.delegations if delegation.holder in signers.people]
+        offers[signers.role] = {}
+        for person in (*signers.people, *deputies):
+            if candidates.may_act(person.pk, review):
+                signer = candidates.get_signer(person.pk, review)
+                offer = permissions.Eligibility(signer, review, sign_offs).offer(signers.role)
+                if offer.allowed:
+                    offers[signers.role][person] = offer
+    return offers
+
+
+def find_first_roles(review: Review, candidates: Candidates | None = None) -> dict[Person, Role]:
+    """Return everybody who can give a missing signature, also as a delegate, each with their first such role."""
+    review = copy_with_signatures(review)
+    roles: dict[Person, Role] = {}
+    for role, offers in find_offers(review, candidates or load_candidates([review])).items():
+        for person in offers:
+            roles.setdefault(person, role)
     return roles
-
-
-def find_absences(review: Review, awaited: Mapping[Role, list[Person]]) -> dict[Role, list[Absence]]:
-    """Return who of these people is away, for each role."""
-    people = {person for role_people in awaited.values() for person in role_people}
-    delegations = Delegation.objects.in_force(timezone.now()).filter(holder__in=people)
-    absences: dict[Role, list[Absence]] = {}
-    for delegation in delegations.select_related("holder", "delegate"):
-        offers = permissions.list_role_offers(delegation.delegate, review)
-        open_roles = {offer.role for offer in offers if offer.allowed}
-        is_visible = scoping.is_visible(review.integration, delegation.delegate)
-        for role, role_people in awaited.items():
-            if delegation.holder in role_people:
-                absences.setdefault(role, []).append(Absence(delegation, is_visible and role in open_roles))
-    return absences
 
 
 def _build_team_signers(role: Role, members: list[Membership]) -> Signers:
@@ -226,15 +263,3 @@ def _list_leads(teams: Collection[str], leads: Iterable[Lead]) -> list[Person]:
 
 def _build_signers(role: Role, people: Iterable[Person], reason_if_empty: str) -> Signers:
     return Signers(role, tuple(dict.fromkeys(people)), reason_if_empty)
-
-
-def list_awaited_signers(open_review: Review, candidates: Candidates | None = None) -> list[tuple[Role, list[Person]]]:
-    """Return the roles that still lack a signature, each with the people who can give it."""
-    prefetch_related_objects([open_review], "sign_offs")
-    signed_counts = Counter(sign_off.role for sign_off in open_review.sign_offs.all() if sign_off.voided_at is None)
-    signer_ids = get_signed_ids(open_review)
-    return [
-        (signers.role, [person for person in signers.people if person.pk not in signer_ids])
-        for signers in choose_signers(open_review, open_review.minimums, candidates or load_candidates([open_review]))
-        if signed_counts[signers.role] < open_review.minimums[signers.role]
-    ]

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from django.db.models import Count, Min, Q
+from django.db.models import Count, Min, Q, QuerySet
 from django.utils import timezone
 
 from registry.design.phrases import format_count
@@ -15,8 +15,7 @@ from registry.support.shortening import shorten
 MAX_TASKS = 20
 
 
-def build_tasks(by: Person) -> Iterator[Task]:
-    to_sign = Review.objects.waiting_for(by)
+def build_tasks(by: Person, to_sign: QuerySet[Review]) -> Iterator[Task]:
     change_sets = ChangeSet.objects.defer("recipe")
     waiting = change_sets.filter(entries__review__in=to_sign.order_by().values("pk")).annotate(
         record_count=Count("entries"),

@@ -6,6 +6,7 @@ from django.db.models import Q, QuerySet
 
 from registry.models import Person, RedriveJob, Review, Thread, Visit
 from registry.models.accounts.people import select_display_name
+from registry.signing import waits
 from registry.support.shortening import shorten
 
 MAX_ROWS = 20
@@ -15,11 +16,18 @@ REVISION_FIELDS = ("revision__major", "revision__minor", "revision__integration_
 VISIT_FIELDS = ("at", *REVISION_FIELDS, "review__version", "review__state")
 
 
-def load_waiting(by: Person, granted: frozenset[str], present: Any) -> dict[str, list[Any]]:
+def load_waiting(by: Person, granted: frozenset[str], present: Any) -> dict[str, Any]:
     threads = []
     if present.has_threads:
         threads = _load_first(Thread.objects.waiting_for(by), "path", "revision__state", *REVISION_FIELDS)
-    return {"to_sign": _load_reviews_to_sign(by), "redrives": _load_waiting_redrives(by, granted), "to_answer": threads}
+    may_approve = "approve_revision" in granted
+    own_waits = waits.load_own_waits(by, may_approve=may_approve, has_comments=present.has_blocking_threads)
+    return {
+        "to_sign": _load_reviews_to_sign(own_waits.to_sign),
+        "redrives": _load_waiting_redrives(by, granted),
+        "to_answer": threads,
+        "own_waits": own_waits,
+    }
 
 
 def load_changed_visits(by: Person) -> list[Any]:
@@ -35,9 +43,8 @@ def _load_first(queryset: QuerySet[Any], *fields: str) -> list[Any]:
     return shorten(load_only(queryset, *fields), MAX_ROWS, "tasks")
 
 
-def _load_reviews_to_sign(by: Person) -> list[Any]:
-    reviews = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
-    reviews = reviews.filter(change_set_entry=None)
+def _load_reviews_to_sign(to_sign: QuerySet[Review]) -> list[Any]:
+    reviews = to_sign.filter(change_set_entry=None).annotate(author=select_display_name("submitted_by"))
     return shorten(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True), MAX_ROWS, "tasks")
 
 

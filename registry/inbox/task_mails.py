@@ -64,7 +64,11 @@ WORDING = {
         "A reviewer has asked for changes to your draft.",
         review_notices.HOW_TO_REVISE,
     ),
-    TaskKind.REPLY: ("To answer: a comment on {title}", "A comment waits for your answer.", "Open the page to reply."),
+    TaskKind.REPLY: (
+        "To answer: a comment on {title}",
+        "A comment waits for your answer.",
+        "Open the page to reply, or to resolve it.",
+    ),
 }
 """The subject, what has happened, and what to do. The names in braces are fields of the task."""
 

@@ -11,17 +11,15 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.phrases import format_count
-from registry.design.record.field_names import name_path
-from registry.inbox import change_set_tasks, problem_rows, upkeep_tasks
+from registry.inbox import change_set_tasks, comment_tasks, problem_rows, upkeep_tasks
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, get_page
 from registry.inbox.pending_rows import MAX_ROWS, list_name_fields, load_only, load_waiting
-from registry.models import Comment, DeadLetterSource, Integration, Override, Person, RedriveJob, Review, Revision
+from registry.models import DeadLetterSource, Integration, Override, Person, RedriveJob, Review
 from registry.models import inbox as queries
 from registry.monitoring import outages
 from registry.notifications.task_kinds import TaskKind
 from registry.support.page_paths import build_path
 from registry.support.shortening import shorten, shorten_lazily
-from registry.support.value_text import as_text
 
 MAX_URGENT_SOURCES = 5
 OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name")
@@ -57,7 +55,7 @@ def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
 
 
 def list_tasks(
-    by: Person, granted: frozenset[str], present: Any, waiting: dict[str, list[Any]], drafts: list[Any]
+    by: Person, granted: frozenset[str], present: Any, waiting: dict[str, Any], drafts: list[Any]
 ) -> list[Task]:
     tasks: list[Task] = []
     if "audit" in granted:
@@ -70,7 +68,7 @@ def list_tasks(
         tasks += _build_destination_tasks(by)
     tasks += _build_signature_tasks(waiting["to_sign"])
     if present.has_change_sets:
-        tasks += change_set_tasks.build_tasks(by)
+        tasks += change_set_tasks.build_tasks(by, waiting["own_waits"].to_sign)
     tasks += _build_redrive_tasks(waiting["redrives"])
     if granted & {"override_settings", "approve_revision"}:
         tasks += _build_override_tasks(by, works_alone=present.is_alone and "approve_revision" in granted)
@@ -80,8 +78,7 @@ def list_tasks(
         tasks += _build_confirmation_tasks(by)
     tasks += upkeep_tasks.build(by, granted, present)
     tasks += _build_revision_tasks(by, drafts)
-    if waiting["to_answer"] and ("write_record" in granted or permissions.may_comment(by)):
-        tasks += _build_comment_tasks(by, waiting["to_answer"])
+    tasks += comment_tasks.build_tasks(by, granted, waiting["own_waits"].comments, waiting["to_answer"])
     tasks.sort(key=lambda task: (task.urgency, task.moment is None, task.moment))
     return tasks
 
@@ -246,29 +243,3 @@ def _build_revision_tasks(by: Person, integrations: list[Any]) -> Iterator[Task]
                 begins_at_top=True,
                 kind=TaskKind.REVISE,
             )
-
-
-def _build_comment_tasks(by: Person, threads: Iterable[Any]) -> Iterator[Task]:
-    threads = list(threads)
-    comments = Comment.objects.with_changes().select_related("by").in_bulk([thread.last for thread in threads])
-    for thread in threads:
-        last = comments[thread.last]
-        integration = thread.revision.integration
-        page = "design" if thread.revision.state == Revision.State.DRAFT else "review"
-        text = last.current_text or f"proposes “{as_text(last.proposal)}”"
-        if last.is_deleted:
-            text = "(deleted)"
-        is_own = last.by_id == by.pk
-        yield Task(
-            DISCUSSION,
-            last.at,
-            "",
-            "hint",
-            integration.name,
-            name_path(thread.path),
-            f"Your open point blocks the approval: {text}" if is_own else f"{last.by.name}: {text}",
-            f"{build_path(page, integration.slug)}#thread-{thread.pk}",
-            "Resolve" if is_own else "Reply",
-            kind=TaskKind.REPLY,
-            subject_id=last.pk,
-        )

@@ -51,6 +51,7 @@ def check_presence(person: Person) -> Any:
     row = Person.objects.filter(pk=person.pk).annotate(
         has_threads=Q(Exists(open_threads.filter(Q(opened_by=person) | Q(revision__created_by=person))))
         | Q(Exists(on_own_drafts)),
+        has_blocking_threads=Exists(Thread.objects.blocking()),
         has_promotions=Exists(PendingPromotion.objects.all()),
         has_stuck_reviews=Exists(ReviewCheck.objects.exclude(obstacle="")),
         has_reorganisations=Exists(Reorganisation.objects.filter(state=Reorganisation.State.WAITING)),
@@ -69,9 +70,8 @@ def check_presence(person: Person) -> Any:
     )
     flags = ("has_threads", "has_visits", "has_notices", "has_queues", "has_due_reviews", "has_integrations")
     upkeep = ("has_promotions", "has_stuck_reviews", "has_reorganisations", "has_roll_backs", "has_change_sets")
-    return row.values_list(
-        *flags, *upkeep, "may_have_unsigned", "lacks_destinations", "has_unread", "is_alone", "set_up_name", named=True
-    ).get()
+    others = ("has_blocking_threads", "may_have_unsigned", "lacks_destinations", "has_unread", "is_alone")
+    return row.values_list(*flags, *upkeep, *others, "set_up_name", named=True).get()
 
 
 def _select_roll_backs(person: Person) -> QuerySet[Release]:

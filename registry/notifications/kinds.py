@@ -87,6 +87,8 @@ REVIEW_OPENED = NoticeKind("review.opened", may_read, REQUEST, 13, leads_to_chan
     waits_for=waiting_work.select_reviews_to_sign, announces=(TaskKind.SIGN, TaskKind.SIGN_CHANGE_SET))
 REVIEW_REMINDED = NoticeKind("review.reminded", may_read, REQUEST, 14, leads_to_change_set=True,
     waits_for=waiting_work.select_reviews_to_sign, announces=(TaskKind.SIGN, TaskKind.SIGN_CHANGE_SET))
+COMMENTS_REMINDED = NoticeKind("review.comments_reminded", may_read, REQUEST, 14,
+    waits_for=waiting_work.select_reviews_with_comments, announces=(TaskKind.REPLY,))
 REVIEW_ESCALATED = NoticeKind("review.escalated", may_change, STEP, leads_to_change_set=True,
     waits_for=waiting_work.select_reviews)
 REVIEW_STUCK = NoticeKind("review.stuck", may_read, STEP,

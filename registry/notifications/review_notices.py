@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from django.db.models import Q, QuerySet
 from django.utils import timezone
 
-from registry.access import scoping
+from registry.access import scoping, signers
 from registry.design.diff import Verdict
 from registry.design.phrases import join_words, keep_first
 from registry.models import (
@@ -35,7 +35,7 @@ HOW_TO_REVISE = "Open the page, change the draft, and submit it again."
 
 def notify_review_opened(review: Review, verdict: Verdict | None = None, *, asks_author: bool = False) -> None:
     """Ask all users who may sign the review. Its author is only asked if a machine account has submitted it."""
-    roles = sign_requests.find_roles(review)
+    roles = signers.find_first_roles(review)
     if not asks_author:
         roles.pop(review.submitted_by, None)
     _request_signatures(review, roles, verdict)
@@ -88,6 +88,15 @@ def send_reminder(review: Review, roles: dict[Person, Role], *, by: Person | Non
     notify_each(texts, kinds.REVIEW_REMINDED, f"Still to sign: {_format_name(review)}", review)
 
 
+def send_comment_reminder(review: Review, people: Iterable[Person], *, by: Person | None = None) -> None:
+    lead_in = f"{_format_name(review)} can't be approved until its comments are resolved."
+    if by:
+        lead_in += f" {by.name} sends you this reminder."
+    instruction = "Open the page to answer or resolve those that wait for you."
+    text = briefings.join_paragraphs(lead_in, briefings.describe_open_points(review.revision_id), instruction)
+    notify(people, kinds.COMMENTS_REMINDED, f"Still to resolve: {_format_name(review)}", text, review)
+
+
 def send_escalation(review: Review, people: Iterable[Person], missing: str) -> None:
     """Notify all users who can help to get an overdue review signed."""
     notify(
@@ -96,8 +105,9 @@ def send_escalation(review: Review, people: Iterable[Person], missing: str) -> N
         f"Overdue: {_format_name(review)}",
         briefings.join_paragraphs(
             f"The review of {_format_name(review)} was due on {review.due_at:%d %B}. Missing signatures: {missing}.",
+            briefings.describe_open_points(review.revision_id),
             briefings.describe_record(review.record),
-            "The page shows who can sign. Sign it if you can, or ask them to.",
+            "The page shows whom it waits for. Help if you can, or ask them to.",
         ),
         review,
     )
@@ -186,9 +196,9 @@ def notify_changes_requested(review: Review) -> None:
     )
 
 
-def notify_review_withdrawn(review: Review) -> None:
+def notify_review_withdrawn(review: Review, asked: Iterable[Person]) -> None:
     action = f"withdrew {_format_name(review)} from review:"
-    _notify_round_ended(review, list_requested_signers(review), kinds.REVIEW_WITHDRAWN, "Withdrawn", action)
+    _notify_round_ended(review, asked, kinds.REVIEW_WITHDRAWN, "Withdrawn", action)
 
 
 def notify_review_restarted(old_round: Review) -> None:
@@ -223,11 +233,6 @@ def _select_sign_requests(review: Review) -> QuerySet[Notice]:
     return Notice.objects.filter(
         kind__in=names, url__startswith=build_path("review", review.integration.slug), read_at__isnull=True
     )
-
-
-def list_requested_signers(review: Review) -> list[Person]:
-    """Return all users who may sign a role with missing signatures, and their delegates."""
-    return list(sign_requests.find_roles(review))
 
 
 def _format_name(review: Review) -> str:

@@ -6,13 +6,12 @@ from dataclasses import dataclass, replace
 
 from django.utils.text import Truncator
 
-from registry.access.signers import Candidates, choose_signers, get_signed_ids, list_deputies, load_candidates
 from registry.design.change_sets.summaries import Line, Summary, summarize
 from registry.design.diff import Verdict
 from registry.design.diff.consequence import format_names
 from registry.design.phrases import format_count, join_words, keep_first
 from registry.design.record.field_names import rename_labels
-from registry.models import Person, Review, Role
+from registry.models import Review, Role
 from registry.notifications import briefings
 
 MAX_LINES = 15
@@ -27,19 +26,6 @@ class Request:
     summary: Summary
     stands_out: bool = False
     """Whether the change differs from that of the largest group of records in its change set."""
-
-
-def find_roles(review: Review, candidates: Candidates | None = None) -> dict[Person, Role]:
-    """Return everybody who can give a missing signature, also as a delegate, each with their first such role."""
-    signed_ids = get_signed_ids(review)
-    roles: dict[Person, Role] = {}
-    for signers in choose_signers(review, review.count_missing_signatures(), candidates or load_candidates([review])):
-        for person in signers.people:
-            if person.pk not in signed_ids:
-                roles.setdefault(person, signers.role)
-    for deputy, role in list_deputies(review, roles).items():
-        roles.setdefault(deputy, role)
-    return roles
 
 
 def summarize_review(review: Review, verdict: Verdict | None = None) -> Summary:

@@ -2,7 +2,7 @@
 
 from django.db.models import F, QuerySet
 
-from registry.models import ChangeSet, Integration, Notice, Override, RedriveJob, Reorganisation, Review
+from registry.models import ChangeSet, Integration, Notice, Override, RedriveJob, Reorganisation, Review, Thread
 from registry.models.review.reviews import ReviewQuerySet
 
 
@@ -14,6 +14,10 @@ def select_reviews(notice: Notice) -> ReviewQuerySet:
 
 def select_reviews_to_sign(notice: Notice) -> QuerySet[Review]:
     return select_reviews(notice).waiting_for(notice.person)
+
+
+def select_reviews_with_comments(notice: Notice) -> QuerySet[Review]:
+    return select_reviews(notice).filter(revision__in=Thread.objects.blocking().values("revision"))
 
 
 def select_unsubmitted_change_set(notice: Notice) -> QuerySet[ChangeSet]:

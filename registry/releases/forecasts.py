@@ -37,6 +37,11 @@ class Forecast:
         return [plan.environment for plan in self.plans if _is_on_approval(plan) and not plan.makes_release]
 
     @property
+    def promoted_environments(self) -> list[Environment]:
+        """The environments that only get a version when an approver promotes it."""
+        return [plan.environment for plan in self.plans if not _is_on_approval(plan)]
+
+    @property
     def needs_confirmation(self) -> bool:
         return any(plan.needs_confirmation for plan in self.plans)
 

@@ -21,6 +21,13 @@ def request(revision: Revision) -> None:
     )
 
 
+def list_rolled_back_environments(revision: Revision) -> list[Environment]:
+    """Return the environments in which promoting this version would bring back values that were rolled back."""
+    pending = PendingPromotion.objects.filter(revision=revision).with_rollback_flag().filter(had_rollback=True)
+    environments = {promotion.pk: promotion.environment for promotion in pending.select_related("environment")}
+    return [environments[key] for key, undone in find_undone_rollbacks(environments).items() if undone]
+
+
 def find_undone_rollbacks(keys: Collection[int]) -> dict[int, list[UndoneRollback]]:
     """Return the rollbacks that each of these pending promotions would undo."""
     if not keys:

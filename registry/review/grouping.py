@@ -100,7 +100,7 @@ def _list_requests(change_set: ChangeSet) -> dict[Person, list[sign_requests.Req
     for keys in batched(open_reviews, BATCH_SIZE, strict=False):
         candidates = signers.load_candidates([open_reviews[key] for key in keys])
         for key in keys:
-            for person, role in sign_requests.find_roles(open_reviews[key], candidates).items():
+            for person, role in signers.find_first_roles(open_reviews[key], candidates).items():
                 stands_out = bool(largest) and key not in largest and not person.is_restricted
                 requests[person].append(sign_requests.Request(open_reviews[key], role, summaries[key], stands_out))
     return requests

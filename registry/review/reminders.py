@@ -1,4 +1,4 @@
-"""Reminds users of missing signatures, and escalates overdue reviews. Each reminder is sent once."""
+"""Reminds those for whom a review waits, and escalates overdue reviews. Each reminder is sent once."""
 
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
@@ -22,7 +22,9 @@ from registry.models import (
     filter_by_permission,
     locks,
 )
-from registry.notifications import review_notices, sign_requests
+from registry.notifications import review_notices
+from registry.signing import waits
+from registry.signing.waits import Wait
 from registry.support.errors import Conflict, NotAllowed
 
 DueNudge = tuple[Review, Nudge.Kind, int]
@@ -56,12 +58,11 @@ def _nudge(key: int, kind: Nudge.Kind, turn: int, now: datetime) -> bool:
     _, is_new = Nudge.objects.get_or_create(review=review, kind=kind, turn=turn, defaults={"at": now})
     if not is_new:
         return False
+    review_waits = waits.find_waits(review)
     if kind == Nudge.Kind.REMINDER:
-        roles = sign_requests.find_roles(review)
-        review_notices.send_reminder(review, roles)
-        _record("review.reminded", review, roles, by=None)
+        _send_reminders(review, review_waits, by=None)
     else:
-        people = list(_find_escalation_recipients(review))
+        people = list(_find_escalation_recipients(review, review_waits))
         review_notices.send_escalation(review, people, _name_missing_roles(review))
         _record("review.escalated", review, people, by=None)
     return True
@@ -69,7 +70,7 @@ def _nudge(key: int, kind: Nudge.Kind, turn: int, now: datetime) -> bool:
 
 @transaction.atomic
 def remind_now(review: Review, *, by: Person) -> list[Person]:
-    """Remind the others whose signature is missing, and return them."""
+    """Remind the others for whom the review waits, and return them."""
     integration, _, review = locks.lock_review(review.pk)
     if not (permissions.may_comment(by) and permissions.may_act_on(by, integration)):
         raise NotAllowed("Only people who may comment on a review can send a reminder.", "Ask its author.")
@@ -77,14 +78,34 @@ def remind_now(review: Review, *, by: Person) -> list[Person]:
         raise Conflict("This review has ended.", "No reminder is needed.")
     if select_recent_reminders().filter(review=review).exists():
         raise Conflict("Someone has sent a reminder in the last 24 hours.", "Try again tomorrow.")
-    roles = sign_requests.find_roles(review)
-    roles.pop(by, None)
-    if not roles:
-        raise Conflict("There is nobody else who could sign.", "Open the review to see what it needs.")
+    review_waits = waits.find_waits(review)
+    if not list_remindable(review_waits, by):
+        raise Conflict("There is nobody else to remind.", "Open the review to see what it needs.")
     review.nudges.create(kind=Nudge.Kind.MANUAL, turn=review.nudges.count() + 1, at=timezone.now())
+    return _send_reminders(review, review_waits, by=by)
+
+
+def list_remindable(review_waits: list[Wait], by: Person | None) -> list[Person]:
+    """Return the others who can sign, answer or resolve something now."""
+    people: list[Person] = []
+    for wait in review_waits:
+        if not (wait.is_held or wait.is_obstacle):
+            people += [person for person in wait.everyone if person != by]
+    return list(dict.fromkeys(people))
+
+
+def _send_reminders(review: Review, review_waits: list[Wait], *, by: Person | None) -> list[Person]:
+    """A request to sign quotes the comments too, so nobody gets both reminders."""
+    people = list_remindable(review_waits, by)
+    roles: dict[Person, Role] = {}
+    for wait in review_waits:
+        if wait.role:
+            roles = dict.fromkeys(list_remindable([wait], by), wait.role) | roles
     review_notices.send_reminder(review, roles, by=by)
-    _record("review.reminded", review, roles, by=by)
-    return list(roles)
+    if commenters := [person for person in people if person not in roles]:
+        review_notices.send_comment_reminder(review, commenters, by=by)
+    _record("review.reminded", review, people, by=by)
+    return people
 
 
 def select_recent_reminders() -> QuerySet[Nudge]:
@@ -103,15 +124,14 @@ def _record(kind: str, review: Review, people: Iterable[Person], *, by: Person |
     events.record(kind, by=by, integration=review.integration, subject=subject, data=details)
 
 
-def _find_escalation_recipients(review: Review) -> Iterator[Person]:
-    """Yield the users who can help: members of teams whose lead hasn't signed, the platform team, approvers, and the
-    author.
-    """
-    missing = review.count_missing_signatures()
+def _find_escalation_recipients(review: Review, review_waits: list[Wait]) -> Iterator[Person]:
+    """Yield those for whom it waits, and who can help them: their teams, the approvers, and the author."""
+    missing = {wait.role for wait in review_waits if wait.role and not wait.is_held}
     teams = {team for role in SIDES if role in missing for team in review.find_teams_to_sign(role)}
-    condition = Q(pk=review.submitted_by_id) | Q(memberships__team__slug__in=teams)
-    for role in missing.keys() & TEAM_ROLES.keys():
+    awaited_ids = [person.pk for person in list_remindable(review_waits, None)]
+    condition = Q(pk__in=[review.submitted_by_id, *awaited_ids]) | Q(memberships__team__slug__in=teams)
+    for role in missing & TEAM_ROLES.keys():
         condition |= Q(**{f"memberships__team__{TEAM_ROLES[role]}": True})
-    if Role.APPROVER in missing:
+    if Role.APPROVER in missing or any(wait.is_held for wait in review_waits):
         condition |= filter_by_permission("approve_revision")
     yield from Person.objects.filter(condition, filter_acting()).distinct().order_by("pk")

@@ -6,7 +6,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry.access import permissions
+from registry.access import permissions, signers
 from registry.access.permissions import RoleOffer
 from registry.accounts import passwords, single_sign_on
 from registry.accounts.identities import Identity
@@ -57,6 +57,10 @@ class UnresolvedThreads(Conflict):
     """The last signature has to wait for open threads."""
 
 
+class UndecidedThreads(Conflict):
+    """The signer hasn't said what becomes of their own open threads."""
+
+
 def hash_statement(*meanings: str) -> str:
     """Identify the words that a signature confirms. An upgrade or a second role can change them."""
     return documents.hash_plain(" ".join(meanings))[:16]
@@ -73,7 +77,7 @@ def sign(
     seen_forecast: str | None = None,
     seen_statement: str | None = None,
     carry_over: bool = False,
-    resolve_own: bool = False,
+    resolve_own: bool | None = False,
 ) -> SignOff:
     """Sign the reviewed version in a role, as the user saw it. The last required signature approves and releases it.
 
@@ -81,7 +85,8 @@ def sign(
     `seen_forecast` is the digest of the forecast that a page showed. If it is outdated, the call fails.
     The same holds for `seen_statement`, which comes from `hash_statement`.
     `carry_over` applies their signature of an earlier round. All sections of the role must be unchanged.
-    `resolve_own` resolves the threads that they opened, except those whose comments are only sent now.
+    `resolve_own` resolves the threads that they opened, except those whose comments are only sent now. None means
+    that they haven't chosen, which fails if they have any.
     """
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
@@ -160,9 +165,10 @@ def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     _require_open(locked_review)
     permissions.require_withdrawer(by, locked_review)
     pending.send(revision, by=by)
+    asked = signers.find_first_roles(locked_review)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
-    review_notices.notify_review_withdrawn(locked_review)
+    review_notices.notify_review_withdrawn(locked_review, asked)
     grouping.announce_end(grouping.find_change_set_id(locked_review))
     return locked_review
 
@@ -176,6 +182,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_review_editor(by, locked_review)
+    asked = signers.find_first_roles(locked_review)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
     grouping.announce_end(grouping.find_change_set_id(locked_review))
@@ -193,7 +200,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
             dispute=locked_review.dispute if is_same_verdict else "",
         )
     except Invalid:
-        review_notices.notify_review_withdrawn(locked_review)
+        review_notices.notify_review_withdrawn(locked_review, asked)
         return None
 
 
@@ -267,7 +274,7 @@ def sign_confirmed(
     seen_forecast: str | None,
     seen_statement: str | None = None,
     carry_over: bool = False,
-    resolve_own: bool = False,
+    resolve_own: bool | None = False,
     change_set_id: int | None = None,
 ) -> SignOff:
     """Sign the review with this key, on its own page or on that of a set. `proof` comes from `confirm_signer`."""
@@ -289,8 +296,11 @@ def sign_confirmed(
     meanings = [review.get_meaning(part.role) for part in offer.parts]
     if seen_statement is not None and seen_statement != hash_statement(*meanings):
         raise StalePlan("The statement that you would sign has changed.", "Read it, and sign again.")
+    own_threads = threads.select_own_open(revision.pk, by)
+    if resolve_own is None and own_threads.exists():
+        raise UndecidedThreads("You have comments that are still open.", "Choose what becomes of them, and sign again.")
     if resolve_own:
-        for thread in threads.select_own_open(revision.pk, by):
+        for thread in own_threads:
             threads.resolve(thread, by=by)
     pending.send(revision, by=by)
     now = timezone.now()
@@ -331,7 +341,8 @@ def sign_confirmed(
     )
     change_set_id = change_set_id or grouping.find_change_set_id(review)
     if change_set_id is None or forecast.held_environments:
-        review_notices.notify_approved(review, held_environments=forecast.held_environments)
+        held_environments = forecast.held_environments + promotions.list_rolled_back_environments(revision)
+        review_notices.notify_approved(review, held_environments=list(dict.fromkeys(held_environments)))
     grouping.announce_end(change_set_id)
     pending.hand_back(revision)
     if previous is not None:
@@ -339,15 +350,8 @@ def sign_confirmed(
     return sign_off
 
 
-def count_blocking_threads(review: Review) -> int:
-    """Return the number of open threads that prevent the approval, if the review's rule requires resolving them."""
-    if not review.requirement.get("threads_block"):
-        return 0
-    return Thread.objects.filter(revision=review.revision_id, resolved_at__isnull=True).count()
-
-
 def _require_threads_resolved(review: Review) -> None:
-    count = count_blocking_threads(review)
+    count = Thread.objects.blocking().filter(revision=review.revision_id).count()
     if count:
         subject = "1 thread is" if count == 1 else f"{count} threads are"
         raise UnresolvedThreads(

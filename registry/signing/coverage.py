@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from registry.access.permissions import RoleOffer
 from registry.access.signers import Signers, get_signed_ids
 from registry.models import FIVE_ROLES, SIDES, TEAM_ROLES, Person, Review, Role
 
@@ -68,12 +69,13 @@ class Coverage:
         counts = Counter(role for seat in filled_seats for role in seat.roles)
         return {role.value: counts[role] for role in Role if role in FIVE_ROLES or counts[role]}
 
-    def find_roles_left_empty(self, person: Person, role: Role) -> list[Role]:
-        """Return the roles for which too few people are left if this user signs in `role`."""
-        own_seat = next((seat for seat in self.seats if role in seat.roles and person in seat.people), None)
+    def find_roles_left_empty(self, person: Person, offer: RoleOffer) -> list[Role]:
+        """Return the roles for which too few people are left if this user signs, perhaps for someone who is away."""
+        authority = offer.authority or person
+        own_seat = next((seat for seat in self.seats if offer.role in seat.roles and authority in seat.people), None)
         if own_seat is None or self.shortages:
             return []
-        other_seats = [_without(seat, {person.pk}) for seat in self.seats if seat is not own_seat]
+        other_seats = [_without(seat, {person.pk, authority.pk}) for seat in self.seats if seat is not own_seat]
         return [role for shortage in Coverage(tuple(other_seats)).shortages for role in shortage.roles]
 
 

@@ -8,14 +8,18 @@ from django.utils import timezone
 
 from registry.access import permissions, scoping
 from registry.access.signers import list_signers
-from registry.models import Event, Review, ReviewCheck, Role, SignOff, Team, locks
+from registry.models import Event, Review, ReviewCheck, SignOff, Team, Thread, locks
 from registry.notifications import review_notices
-from registry.signing import coverage, requirements
+from registry.signing import coverage, requirements, waits
 
 MAX_UNCHECKED = timedelta(hours=1)
 MAX_PER_RUN = 200
 MAX_AT_ONCE = 20
 AUTHOR_HAS_LEFT = "Its author has left or lost access. An architect can withdraw it and submit it again."
+NOT_ALONE = "Its author may no longer approve it alone. They can withdraw it and submit it again."
+NO_RESOLVER = (
+    "Nobody is left who can resolve a comment. An administrator has to add an approver who hasn't edited the record."
+)
 PEOPLE_EVENTS = (
     "person.changed",
     "person.invited",
@@ -32,15 +36,18 @@ PEOPLE_EVENTS = (
 
 def find(review: Review) -> str:
     """Return why the review can't finish and what to do, or ""."""
+    review_waits = waits.find_waits(review)
+    if not any(wait.is_obstacle for wait in review_waits):
+        return ""
+    if review_waits[0].act == waits.Act.RESUBMIT:
+        return NOT_ALONE if review_waits[0].people else AUTHOR_HAS_LEFT
     sentences = []
     for shortage in list_shortages(review):
-        if Role.AUTHOR in shortage.roles:
-            return AUTHOR_HAS_LEFT
         roles = " and ".join(role.label.lower() for role in shortage.roles)
         teams = f" for {', '.join(Team.load_names(shortage.teams))}" if shortage.teams else ""
         sentences.append(f"Too few people can sign as {roles}{teams}.")
-    if not sentences:
-        return ""
+    if any(wait.thread and not wait.people for wait in review_waits):
+        return " ".join([*sentences, NO_RESOLVER])
     # A restarted review needs the author's signature again.
     has_author = permissions.may_act_on(review.submitted_by, review.integration)
     if has_author and _can_finish_after_restart(review):
@@ -72,7 +79,7 @@ def _can_finish_after_restart(review: Review) -> bool:
 
 
 def check_due() -> None:
-    """Check the reviews that weren't checked since people, teams or their signatures changed. Safe to run twice."""
+    """Check the reviews that weren't checked since people, teams, signatures or comments changed. Safe to repeat."""
     ReviewCheck.objects.exclude(review__in=Review.objects.open()).delete()
     cutoff = timezone.now() - MAX_UNCHECKED
     changes = Event.objects.filter(kind__in=PEOPLE_EVENTS, at__gt=cutoff).order_by("-at")
@@ -81,7 +88,9 @@ def check_due() -> None:
     signatures = SignOff.objects.filter(
         Q(signed_at__gt=checked_at) | Q(voided_at__gt=checked_at), review=OuterRef("pk")
     )
-    due = Review.objects.open().filter(Q(last_check=None) | Q(last_check__checked_at__lt=cutoff) | Exists(signatures))
+    threads = Thread.objects.filter(revision=OuterRef("revision"), updated_at__gt=checked_at)
+    is_outdated = Q(last_check=None) | Q(last_check__checked_at__lt=cutoff) | Exists(signatures) | Exists(threads)
+    due = Review.objects.open().filter(is_outdated)
     due = due.order_by(F("last_check__checked_at").asc(nulls_first=True))
     for key in due.values_list("pk", flat=True)[:MAX_PER_RUN]:
         check(key)

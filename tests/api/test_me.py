@@ -35,7 +35,7 @@ def test_the_author_sees_whose_lead_has_not_signed(review, ann):
 
 @pytest.mark.long("authoring")
 def test_queries_do_not_grow_with_the_reviews(catalog, ann, client_for):
-    limit = QueryLimit(25)
+    limit = QueryLimit(27)
     for count in range(1, 4):
         submit_copy(f"copy-{count}", by=ann)
         client = client_for(ann)

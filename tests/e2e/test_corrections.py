@@ -19,7 +19,7 @@ def test_a_reviewer_comments_signs_and_withdraws(live_server, context, review, c
     page.wait_for_load_state()
     page.locator(".comment-form [name=text]").fill("Is this final?")
     page.keyboard.press("Control+Enter")
-    page.get_by_label("Resolve my 1 open point").check()
+    page.get_by_label("Resolve it with my signature").check()
     page.get_by_label("Confirm with your password").fill("cora")
     page.get_by_role("button", name="Sign as consumer team lead").click()
     page.get_by_text("Withdraw my signature…").click()

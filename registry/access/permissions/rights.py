@@ -385,7 +385,7 @@ def may_report_alerts(person: Person) -> bool:
 def may_resolve(person: Person, thread: Thread) -> bool:
     """Whether the user may resolve a thread: its creator, or an approver who isn't an author of the text."""
     if person.pk == thread.opened_by_id:
-        return person.is_active
+        return person.is_active and may_change(person)
     contributions = select_contributions_since_approval(thread.revision.integration).filter(person=person)
     return has_permission(person, "approve_revision") and not contributions.exists()
 

@@ -66,6 +66,23 @@ class RoleOffer:
         return (self, self.other_side) if self.other_side else (self,)
 
 
+@dataclass(frozen=True, slots=True)
+class Signer:
+    """All that decides what a user may sign in one review."""
+
+    person: Person
+    delegations: list[Delegation]
+    """Those that the user can use now."""
+    memberships: list[Membership]
+    """At least those of the user, and of those for whom they sign."""
+    is_auditor: bool
+    is_approver: bool
+    has_edited: bool
+    """Only matters for an approver."""
+    is_alone_allowed: bool
+    """Only matters for a review that its author signs alone."""
+
+
 def may_request_changes(person: Person, review: Review, offers: list[RoleOffer] | None = None) -> bool:
     """Whether the user may request changes: they can sign a role, or have already signed.
 
@@ -95,7 +112,7 @@ def may_stand_in(delegate: Person, holder: Person) -> bool:
 
 
 def _filter_deputies(holder: Person) -> Q:
-    """Select the users who may sign at least one of this user's roles as a delegate, by the rules of `_Eligibility`."""
+    """Select the users who may sign at least one of this user's roles as a delegate, by the rules of `Eligibility`."""
     memberships = Membership.objects.filter(person=holder)
     teams = memberships.filter(is_lead=True).values("team")
     leads_a_team = Exists(memberships.filter(is_lead=True))
@@ -114,8 +131,8 @@ def _filter_deputies(holder: Person) -> Q:
 def list_role_offers(person: Person, review: Review) -> list[RoleOffer]:
     """Return the roles of a review, each with whether the user may sign it now."""
     sign_offs = list(review.sign_offs.filter(voided_at=None).order_by("signed_at", "id"))
-    eligibility = _Eligibility(person, review, sign_offs)
-    offers = {role: eligibility.offer(role, minimum) for role, minimum in review.minimums.items()}
+    eligibility = Eligibility(_load_signer(person, review), review, sign_offs)
+    offers = {role: _add_carry(eligibility.offer(role), person, review) for role in review.minimums}
     if shared_teams := review.find_teams_on_both_sides():
         offers |= _join_sides(offers[Role.CONSUMER_LEAD], offers[Role.PROVIDER_LEAD], shared_teams)
     return list(offers.values())
@@ -133,25 +150,56 @@ def _join_sides(consumer: RoleOffer, provider: RoleOffer, shared_teams: set[str]
     }
 
 
-class _Eligibility:
-    """Determines which roles of one review a user may sign."""
+def _load_signer(person: Person, review: Review) -> Signer:
+    granted = get_permissions(person)
+    is_approver = "approve_revision" in granted
+    usable = Delegation.objects.usable(timezone.now()).filter(delegate=person)
+    delegations = list(usable.select_related("holder").order_by("starts_at", "id"))
+    names = [person, *(delegation.holder for delegation in delegations)]
+    return Signer(
+        person,
+        delegations,
+        list(Membership.objects.filter(person__in=names).select_related("team")),
+        is_auditor="audit" in granted,
+        is_approver=is_approver,
+        has_edited=is_approver
+        and select_contributions_since_approval(review.integration).filter(person=person).exists(),
+        is_alone_allowed=review.is_alone and Organisation.load_review_mode() == ReviewMode.ALONE,
+    )
 
-    def __init__(self, person: Person, review: Review, sign_offs: list[SignOff]) -> None:
-        self.person = person
-        self.granted = get_permissions(person)
+
+def _add_carry(offer: RoleOffer, person: Person, review: Review) -> RoleOffer:
+    """Add the user's latest signature in this role in an earlier round, if the role's sections, the API descriptions
+    and the author's dispute are the same. A withdrawal also rules out the signatures before it.
+    """
+    if not offer.allowed or review.round == 1:
+        return offer
+    earlier = SignOff.objects.filter(review__revision=review.revision_id, role=offer.role, person=person)
+    sign_off = earlier.filter(authority=offer.authority).order_by("-review__round", "-id").first()
+    if sign_off is None or sign_off.is_withdrawn or sign_off.review_id == review.pk:
+        return offer
+    if not sign_off.section_hashes or sign_off.saw.get("dispute", "") != review.dispute:
+        return offer
+    if Description.objects.filter(revision=review.revision_id, saved_at__gt=sign_off.signed_at).exists():
+        return offer
+    if sign_off.section_hashes != review.get_hashes_to_sign(offer.role):
+        return offer
+    return replace(offer, carries=sign_off)
+
+
+class Eligibility:
+    """Determines which roles of one review a user may sign. It needs no query if the signatures are prefetched."""
+
+    def __init__(self, signer: Signer, review: Review, sign_offs: list[SignOff]) -> None:
+        self.signer = signer
+        self.person = signer.person
         self.review = review
         self.standing = sign_offs
-        delegations = Delegation.objects.usable(timezone.now()).filter(delegate=person)
-        self.delegations = {
-            delegation.holder_id: delegation
-            for delegation in delegations.select_related("holder").order_by("starts_at", "id")
-        }
-        self.names = [person, *(delegation.holder for delegation in self.delegations.values())]
-        memberships = Membership.objects.filter(person__in=self.names).select_related("team")
-        self.memberships = list(memberships)
+        self.delegations = {delegation.holder_id: delegation for delegation in signer.delegations}
+        self.names = [self.person, *(delegation.holder for delegation in self.delegations.values())]
 
-    def offer(self, role: Role, minimum: int) -> RoleOffer:
-        reason = self._check_signer(role, minimum)
+    def offer(self, role: Role) -> RoleOffer:
+        reason = self._check_signer(role, self.review.requirement["minimums"][role])
         if reason:
             return RoleOffer(role, False, reason)
         refusals = []
@@ -160,9 +208,7 @@ class _Eligibility:
             if not reason:
                 delegation = self.delegations.get(authority.pk)
                 teams = self._list_led_teams(role, authority)
-                return RoleOffer(
-                    role, True, "", authority, delegation, self._find_sign_off_to_carry(role, authority), teams
-                )
+                return RoleOffer(role, True, "", authority, delegation, teams=teams)
             refusals.append(reason)
         awaited_teams = self.review.find_teams_to_sign(role) if TEAM_NAMES in refusals[0] else ()
         return RoleOffer(role, False, refusals[0], awaited_teams=tuple(sorted(awaited_teams)))
@@ -180,7 +226,7 @@ class _Eligibility:
             return "Your account is disabled."
         if self.person.is_machine:
             return "Machine accounts can't sign."
-        if "audit" in self.granted:
+        if self.signer.is_auditor:
             return "Auditors can't sign."
         if len(role_sign_offs) >= minimum:
             return f"Signed by {', '.join(sign_off.full_name for sign_off in role_sign_offs)}."
@@ -206,9 +252,9 @@ class _Eligibility:
         return self._check_role(role, authority) or self._check_delegate(role, authority)
 
     def _check_alone(self) -> str:
-        if Organisation.load_review_mode() != ReviewMode.ALONE:
+        if not self.signer.is_alone_allowed:
             return "Working alone has been turned off. Withdraw this review and submit it again."
-        if "approve_revision" not in self.granted:
+        if not self.signer.is_approver:
             return "Only approvers can approve alone. Withdraw this review and submit it again."
         return ""
 
@@ -217,7 +263,7 @@ class _Eligibility:
             return self._check_lead(role, authority)
         if role in TEAM_ROLES:
             return self._check_team_member(role, authority)
-        return self._check_approver(authority)
+        return self._check_approver()
 
     def _check_delegate(self, role: Role, authority: Person) -> str:
         """Return why the user may not sign this role as a delegate: delegates need the same right themselves."""
@@ -231,11 +277,7 @@ class _Eligibility:
             if any(membership.is_lead or membership.team_id in led_team_ids for membership in own_memberships):
                 return ""
             return f"Only another lead or a team member can sign this for {authority.name}."
-        if role in TEAM_ROLES:
-            return self._check_team_member(role, self.person)
-        if "approve_revision" in self.granted:
-            return ""
-        return f"Only another approver can approve for {authority.name}."
+        return self._check_role(role, self.person)
 
     def _check_team_member(self, role: Role, person: Person) -> str:
         if any(getattr(membership.team, TEAM_ROLES[role]) for membership in self._list_memberships(person)):
@@ -243,7 +285,7 @@ class _Eligibility:
         return f"Only members of a {role.value} team can sign this."
 
     def _list_memberships(self, person: Person) -> list[Membership]:
-        return [membership for membership in self.memberships if membership.person_id == person.pk]
+        return [membership for membership in self.signer.memberships if membership.person_id == person.pk]
 
     def _list_led_teams(self, role: Role, authority: Person) -> tuple[str, ...]:
         """Return the teams that this user leads, of those that can give the role's next signature."""
@@ -260,27 +302,10 @@ class _Eligibility:
             return ""
         return f"Only a lead of the {SIDES[role]}'s team signs this ({TEAM_NAMES})."
 
-    def _check_approver(self, authority: Person) -> str:
-        granted = self.granted if authority == self.person else get_permissions(authority)
-        if "approve_revision" not in granted:
+    def _check_approver(self) -> str:
+        """An approver's delegate is an approver too, and signs in their own name."""
+        if not self.signer.is_approver:
             return "Only approvers can sign this."
-        contributions = select_contributions_since_approval(self.review.integration)
-        if contributions.filter(person=self.person).exists():
+        if self.signer.has_edited:
             return "You edited this record since it was last approved, so someone else has to approve it."
         return ""
-
-    def _find_sign_off_to_carry(self, role: Role, authority: Person) -> SignOff | None:
-        """Return the user's latest signature in this role in an earlier round, if the role's sections, the API
-        descriptions and the author's dispute are the same. A withdrawal also rules out the signatures before it.
-        """
-        if self.review.round == 1:
-            return None
-        earlier = SignOff.objects.filter(review__revision=self.review.revision_id, role=role, person=self.person)
-        sign_off = earlier.filter(authority=authority).order_by("-review__round", "-id").first()
-        if sign_off is None or sign_off.is_withdrawn or sign_off.review_id == self.review.pk:
-            return None
-        if not sign_off.section_hashes or sign_off.saw.get("dispute", "") != self.review.dispute:
-            return None
-        if Description.objects.filter(revision=self.review.revision_id, saved_at__gt=sign_off.signed_at).exists():
-            return None
-        return sign_off if sign_off.section_hashes == self.review.get_hashes_to_sign(role) else None

@@ -177,6 +177,12 @@ def select_own_integrations(person: Person) -> RawSQL:
     return RawSQL(_OWN_INTEGRATIONS.format(person=int(person.pk)), ())  # noqa: S611
 
 
+def select_visible_ids() -> RawSQL:
+    """In a query for users, select the IDs of an external user's own integrations, and null for all others."""
+    own_ids = _OWN_INTEGRATIONS.format(person="registry_person.id")
+    return RawSQL(f"CASE WHEN registry_person.is_external THEN ARRAY({own_ids}) END", ())  # noqa: S611
+
+
 @cache
 def build_visible_row_queries() -> dict[str, str]:
     """Return the query that replaces each table, with `{person}` for the ID of the user."""

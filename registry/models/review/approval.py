@@ -2,11 +2,12 @@
 
 from collections.abc import Iterable
 from datetime import datetime, timedelta
-from typing import Self
+from typing import Any, Self
 
 from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import F, Q
+from django.utils import timezone
 
 from ..accounts.people import Person, filter_acting
 from ..checks import both_or_neither
@@ -88,6 +89,10 @@ class DelegationQuerySet(models.QuerySet["Delegation"]):
     def usable(self, at: datetime) -> Self:
         """Leave out those of a person who may sign nothing."""
         return self.in_force(at).filter(filter_acting("holder"), filter_acting("delegate"))
+
+    def select_away(self) -> models.QuerySet[Delegation, Any]:
+        """Select the IDs of those who are away now."""
+        return self.in_force(timezone.now()).values("holder")
 
     def not_ended(self, at: datetime) -> Self:
         return self.filter(ends_at__gt=at, revoked_at__isnull=True)

@@ -135,7 +135,8 @@ class ReviewQuerySet(models.QuerySet["Review"]):
     def waiting_for(self, person: Person) -> ReviewQuerySet:
         """Select open reviews the user can sign, the oldest first, each with the missing `role`.
 
-        This includes signing for absent users who delegated it.
+        This includes signing for absent users who delegated it. It is the rule of `permissions.Eligibility` for lists.
+        Comments can still hold the signature back: see `registry.signing.waits`.
         """
         granted = person.get_granted_codenames()
         if AUDIT in granted or person.is_machine or not person.is_active:

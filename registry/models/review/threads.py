@@ -12,42 +12,40 @@ from registry.design.record import pointers
 from ..accounts.people import Person
 from ..authoring.revisions import Contribution, Revision
 from ..checks import SHA256, both_or_neither, set_exactly_when
-from .reviews import Review, SignOff
+from .reviews import Review
 
 OPEN = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
 """The states in which a version can be commented on."""
 
 
 class ThreadQuerySet(models.QuerySet["Thread"]):
+    def blocking(self) -> Self:
+        """Select the threads that have to be resolved before the last signature of an open review."""
+        strict_reviews = Review.objects.open().filter(revision=OuterRef("revision"), requirement__threads_block=True)
+        return self.filter(Exists(strict_reviews), resolved_at=None)
+
+    def with_last_comment(self) -> Self:
+        newest = Comment.objects.filter(thread=OuterRef("pk")).order_by("-at", "-id")
+        return self.annotate(last=Subquery(newest.values("pk")[:1]), last_by=Subquery(newest.values("by")[:1]))
+
     def waiting_for(self, person: Person) -> Self:
-        """Select open threads that await a response from the user, the longest waiting first, each with its `last`
+        """Select open threads that await a reply from the user, the longest waiting first, each with its `last`
         comment.
 
         In records the user edits, these are threads whose last comment is by someone who isn't an author, or who
-        started the thread. In threads the user started, any reply counts, and so does the user's own last
-        comment once they have signed a review that can't be approved while the thread is open.
+        started the thread. In threads the user started, any reply counts.
         """
-        newest = Comment.objects.filter(thread=OuterRef("pk")).order_by("-at", "-id")
         edited_revisions = Contribution.objects.filter(person=person, revision__state__in=OPEN).values("revision")
         last_is_by_author = Q(last_by=F("revision__created_by")) | Exists(
             Contribution.objects.filter(revision=OuterRef("revision"), person=OuterRef("last_by"))
         )
-        open_threads = self.filter(resolved_at__isnull=True, revision__state__in=OPEN).annotate(
-            last=Subquery(newest.values("pk")[:1]), last_by=Subquery(newest.values("by")[:1])
-        )
+        open_threads = self.filter(resolved_at__isnull=True, revision__state__in=OPEN).with_last_comment()
         # Lists of keys are faster than a condition on each thread: they only contain the user's threads.
         on_own_revisions = self.filter(revision__in=edited_revisions).order_by().values("pk")
         on_started_revisions = self.filter(resolved_at=None, revision__created_by=person).order_by().values("pk")
         started_by_user = self.filter(opened_by=person).order_by().values("pk")
-        blocked_signatures = SignOff.objects.filter(
-            person=person,
-            voided_at=None,
-            review__revision=OuterRef("revision"),
-            review__state=Review.State.OPEN,
-            review__requirement__threads_block=True,
-        )
         threads = open_threads.filter(pk__in=on_own_revisions.union(on_started_revisions, started_by_user))
-        threads = threads.filter(~Q(last_by=person) | (Q(opened_by=person) & Exists(blocked_signatures)))
+        threads = threads.filter(~Q(last_by=person))
         threads = threads.filter(Q(opened_by=person) | ~last_is_by_author | Q(last_by=F("opened_by")))
         return threads.select_related("revision__integration").defer("revision__document").order_by("updated_at", "id")
 
@@ -68,6 +66,10 @@ class Thread(models.Model):
     updated_at = models.DateTimeField()
     resolved_at = models.DateTimeField(null=True)
     resolved_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+
+    last: int
+    """The ID of the last comment, from `with_last_comment`. `last_by` is that of its writer."""
+    last_by: int
 
     objects = ThreadQuerySet.as_manager()
 

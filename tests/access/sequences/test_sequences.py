@@ -15,8 +15,9 @@ from registry.accounts import tokens
 from registry.audit import past_access
 from registry.authoring import revisions
 from registry.models import Event, Notice, Review
-from registry.notifications import review_notices, sign_requests
+from registry.notifications import review_notices
 from registry.releases import overrides
+from registry.signing import waits
 from tests import letters, sample_data, states
 from tests.access.sequences.model import Account
 from tests.access.sequences.steps import JSON, OIDC_GROUPS, Steps, load_person
@@ -126,7 +127,7 @@ def try_session(account, service_token, review):
 
 
 def check_waiting_work(accounts, review):
-    awaited = {person.username for _, people in signers.list_awaited_signers(review) for person in people}
+    awaited = {person.username for wait in waits.find_waits(review) for person in wait.people}
     yield "the review waits for", awaited, {account.username for account in accounts if account.signs_in_own_name()}
     asked = {message.to[0].split("@")[0] for message in deliver_mails() if "your signature" in message.body}
     yield "is asked in vain", asked - {account.username for account in accounts if account.signs()}, set()
@@ -168,7 +169,7 @@ def test_access_follows_the_model(work, ada, empty_cache, seed, length):
     operators = {}
     for number in range(length):
         review = Review.objects.open().get()
-        review_notices.send_reminder(review, sign_requests.find_roles(review))
+        review_notices.send_reminder(review, signers.find_first_roles(review))
         step, changed = steps.take_one()
         operators[timezone.now()] = count_production_tokens(accounts)
         tasks.recheck.run()

@@ -88,7 +88,7 @@ def test_the_open_review_is_on_top_with_who_still_has_to_sign(review: Review, by
     sign(review, "author", "consumer_lead")
     page = by_ann.get(HISTORY)
     assert "0.1 is in review Open the review" in text(page)
-    assert "Still to sign Provider team lead Paul" in text(page)
+    assert "Waits for Provider team lead Paul" in text(page)
     assert "Cora" not in text(page)
 
 

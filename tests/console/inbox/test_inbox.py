@@ -167,7 +167,7 @@ def test_signature_count_follows_the_approval_rule(
 def test_inbox_is_truncated_with_a_constant_query_count(review: Review, ann: Person, cora: Person) -> None:
     client = Client()
     client.force_login(ann)
-    limit = QueryLimit(20)
+    limit = QueryLimit(23)
     for size in (1, 21):
         while Thread.objects.count() < size:
             threads.open_thread(review.revision, path="sla", text="Why?", by=cora)

@@ -85,7 +85,7 @@ def test_a_new_note_is_shown_as_it_reads_and_only_its_links_unfold_its_source(ap
 def test_the_head_names_who_is_missing_and_both_answers_stand_together(approved, ann, cora, paul):
     submit_change(approved, ann)
     page = open_review(cora)
-    awaited = read_text(page.select_one(".review-awaited strong")).split(" · ")
+    awaited = list(map(read_text, page.select(".review-awaited strong")))
     assert {"you", paul.name} <= set(awaited) and cora.name not in awaited
     answers = [read_text(button) for button in page.select(".yours > form > button, .yours > details > summary")]
     assert answers == ["Sign as consumer team lead", "Request changes…"]

@@ -64,7 +64,7 @@ def test_a_reminder_needs_the_right_another_signer_and_an_open_review(review, si
     assert REMIND not in sign_in(mallory).get("/reviews/").text
     assert sign_in(mallory).post(REMIND).status_code == 403
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
-    assert "nobody else who could sign" in press_remind(zoe)
+    assert "nobody else to remind" in press_remind(zoe)
     reviews.withdraw(review, by=ann, reason="Too early")
     assert "This review has ended." in press_remind(ann)
     assert list_reminded() == []

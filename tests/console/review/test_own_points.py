@@ -21,7 +21,7 @@ def test_the_last_signer_approves_with_the_tick(review, sign, zoe):
     threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
     browser = sign_in(zoe)
     for url in (REVIEW, SIGN):
-        assert "Resolve my 1 open point" in text(browser.get(url))
+        assert "Resolve it with my signature" in text(browser.get(url))
     fields = form(browser.get(SIGN))
     assert browser.post(SIGN, fields | {"password": "zoe"}).status_code == 409
     refusal = browser.post(SIGN, fields | {"password": "wrong", "resolve_own": "on"})
@@ -50,7 +50,7 @@ def test_a_comment_that_goes_out_with_the_signature_stays_open(review, zoe):
 @pytest.mark.long("review")
 def test_a_signer_whose_open_point_blocks_the_approval_gets_a_task(review, sign, cora):
     def has_task():
-        return "Your open point blocks the approval: Why?" in text(sign_in(cora).get("/"))
+        return "Your comment blocks the approval. Cora Cole: Why?" in text(sign_in(cora).get("/"))
 
     thread = threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
     assert not has_task()

@@ -7,10 +7,11 @@ import pytest
 from django.core.cache import cache
 from django.utils import timezone
 
+from registry.access import signers
 from registry.accounts import delegations
 from registry.catalog import entries as catalogs
 from registry.models import Event, Membership, Notice, OutboxMessage, Person, Review
-from registry.notifications import notices, review_notices
+from registry.notifications import notices
 from registry.review import reminders, reviews
 from tests import sample_data
 
@@ -120,6 +121,6 @@ def test_signer_is_not_asked_again_for_another_role(
     review: Review, catalog: sample_data.Catalog, cora: Person, sign: sample_data.Signs
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
-    assert cora in review_notices.list_requested_signers(review)
+    assert cora in signers.find_first_roles(review)
     sign(review, "consumer_lead")
-    assert cora not in review_notices.list_requested_signers(Review.objects.get())
+    assert cora not in signers.find_first_roles(Review.objects.get())

@@ -5,6 +5,7 @@ import json
 import pytest
 from django.db import IntegrityError, transaction
 
+from registry.access.permissions import RoleOffer
 from registry.access.signers import list_signers
 from registry.accounts import machines
 from registry.accounts.people import Access
@@ -167,8 +168,8 @@ def test_a_signature_that_leaves_another_role_empty_is_foreseen(draft, catalog, 
     Membership.objects.create(team=catalog.teams["checkout"], person=zoe, is_lead=True)
     review = submit(ann)
     assert list_shortages(review) == []
-    assert assess(review).find_roles_left_empty(zoe, Role.APPROVER) == []
-    assert assess(review).find_roles_left_empty(zoe, Role.CONSUMER_LEAD) == ["approver"]
+    assert assess(review).find_roles_left_empty(zoe, RoleOffer(Role.APPROVER, allowed=True)) == []
+    assert assess(review).find_roles_left_empty(zoe, RoleOffer(Role.CONSUMER_LEAD, allowed=True)) == ["approver"]
     sign_as(review, "consumer_lead", zoe)
     assert list_shortages(review) == [(["approver"], [])]
 
