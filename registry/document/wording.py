@@ -28,6 +28,22 @@ def format_value(node: Node, names: Names) -> str:
     return _format_unbroken(node.spec, node.stored)
 
 
+def choose_contract_verb(contract: Contract) -> str:
+    """Return the words between the consumer and the provider."""
+    if contract.protocol == "file":
+        verbs = {"consumer": "uploads files to", "provider": "receives files from"}
+        return verbs.get(contract.definition.written_by or "", "exchanges files with")
+    if contract.traits.is_transfer:
+        return "connects to"
+    return "reads from" if contract.protocol == "amqp" else "calls"
+
+
+def format_contract_title(contract: Node, names: Names) -> str:
+    """Say who calls whom, for a contract of which only the heading is drawn."""
+    consumer, provider = (format_value(contract[role], names) for role in ("consumer", "provider"))
+    return f"{consumer} {choose_contract_verb(contract.stored)} {provider}" if consumer and provider else "Contract"
+
+
 def explain_errors(contract: Contract) -> list[str]:
     """Say which rows of the error table the SDKs don't follow."""
     if not contract.traits.is_call:

@@ -43,6 +43,7 @@ def test_values_rows_and_deletions_are_entered_offline(visit):
         page.keyboard.type(status)
         page.keyboard.press("Enter")
     for status in ("400", "429"):
+        page.locator(f'[data-title="Error {status}"] > .row-buttons').hover()
         page.get_by_label(f"Delete: Error {status}").click()
     page.context.set_offline(False)
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)

@@ -92,10 +92,9 @@ def test_a_payment_provider_with_webhooks(visit, picture):
     text = read_document(author)
     picture(author.page, "vendor-webhooks")
     assert [
-        word
-        for word in ("PagerDuty", "Bearer", "/v1/v1", "dlq", "Auth token", "RATE_LIMITED", "[team]")
-        if word in text
+        word for word in ("PagerDuty", "Bearer", "/v1/v1", "dlq", "Auth token", "RATE_LIMITED") if word in text
     ] == []
+    assert author.page.locator("[data-address$='.team'].is-blank").count() == 0
     facts = ["Basic", "Keys are kept for 1 day", "replays even a 500", "Daily quota: none", "Pact broker: none"]
     facts += ["sends it by webhook to", "Redelivered for 3 days", "192.0.2.0/28", "100 s in all", "Cards Inc."]
     assert [fact for fact in facts if fact not in text] == []
@@ -123,7 +122,7 @@ def test_a_daily_upload(visit, picture):
     text = read_document(author)
     picture(author.page, "vendor-upload")
     assert [word for word in ("reads from", "Pact broker", "Traced") if word in text] == []
-    facts = ["“1 business day”", "Wallet connects to Guard", "uploads files to Guard", "A year of history", "error log"]
+    facts = ["“1 business day”", "Wallet uploads files to Guard", "A year of history", "error log"]
     assert [fact for fact in facts if fact not in text] == []
     columns = load_revision("vendor").record.contracts[0].definition.columns
     assert [(column.name, column.required) for column in columns] == [("player", True), ("game", False)]

@@ -10,6 +10,7 @@ from registry.document.chapters import Chapter
 from registry.document.compared_nodes import has_changes
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
+from registry.document.wording import format_contract_title
 from registry.document.note_places import find_chapter
 
 MAX_NAMED = 5
@@ -50,11 +51,16 @@ def _is_unfolded(view: DocumentView, chapter: Chapter) -> bool:
     return "all" in view.unfolded or chapter.name in view.unfolded
 
 
-def draw_placeholder(block: Node) -> SafeString:
+def draw_placeholder(view: DocumentView, block: Node) -> SafeString:
     """`join_placeholders` turns each run of these into one line. A contract keeps its heading."""
     if block is block.contract:
-        heading = '<h3 class="contract-title" id="contract-{0}"><span class="section-number">3.{0}</span>{1}</h3>'
-        return format_html(heading, block.numbers[0], block.short_title)
+        return format_html(
+            '<h3 class="contract-title" id="contract-{0}"><span class="section-number">3.{0}</span>{1} '
+            '<span class="secondary">{2}</span></h3>',
+            block.numbers[0],
+            format_contract_title(block, view.names),
+            block.short_title,
+        )
     if block.block.prompt or not block.is_stated:
         return SafeString()
     return format_html("<folded>{}</folded>", block.block_title)

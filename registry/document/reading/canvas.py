@@ -23,6 +23,14 @@ class Canvas:
     focus: Node | None = None
     """The first control within the node that the form wants focused."""
 
+    @property
+    def needs_whole_width(self) -> bool:
+        """Whether the block is a table, or has one below its heading. A table beside a label is only a value."""
+        node = self.drawing.node
+        if not self.tables or self.drawing.is_row:
+            return False
+        return node in self.tables or bool(node.block.heading_level)
+
     def place(self, node: Node, blank: str = "", derived: str = "") -> SafeString:
         """Draw a value or a table as the block's mode asks."""
         drawing, form = self.drawing, self.drawing.form

@@ -37,12 +37,18 @@ def list_entries(view: DocumentView) -> list[Entry]:
 
 def _list_parts(contract: Node, view: DocumentView) -> list[Entry]:
     anchor, entries = contract.anchor, []
-    if shows_policy(contract, view):
-        entries.append(Entry("Retries and timeouts", f"{anchor}-policy", 2))
     for items in (contract["operations"], contract["definition"]["frames"], contract["errors"]):
         if items.stored:
             entries.append(Entry(items.label, f"{anchor}-{items.spec.name}", 2, len(items.stored)))
+    if shows_policy(contract, view):
+        entries.append(Entry("Retries and timeouts", f"{anchor}-policy", 2))
     return entries
+
+
+def shows_list(items: Node, view: DocumentView) -> bool:
+    """Whether a list of a contract has items, or the line that adds the first."""
+    assert items.contract
+    return bool(items.stored) or (view.is_editable and items.spec.applies_to(items.contract.stored.protocol))
 
 
 def shows_policy(contract: Node, view: DocumentView) -> bool:

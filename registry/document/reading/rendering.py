@@ -21,7 +21,7 @@ from registry.document.templating import render_template
 
 def render_block(view: DocumentView, node: Node) -> SafeString:
     if folding.is_folded(view, node):
-        return folding.draw_placeholder(node)
+        return folding.draw_placeholder(view, node)
     form = view.form if view.form and view.form.node.address == node.address else None
     drawing = Drawing(view, form.node if form else node, form)
     canvas = Canvas(drawing)
@@ -34,6 +34,10 @@ def render_block(view: DocumentView, node: Node) -> SafeString:
     classes = "doc-block"
     if drawing.is_unused or node.block.prompt:
         classes += " is-unused no-print"
+    if node.block.prompt and not node.stored:
+        classes += " is-empty-list"
+    if canvas.needs_whole_width:
+        classes += " is-table"
     if explained_block := find_explained_block(node):
         classes += " is-paragraph"
         if explained_block.block.is_row:

@@ -33,6 +33,9 @@ def draw_table(drawing: Drawing, items: Node, draw_value: DrawValue, blank: str 
     # In a form, the columns that nobody uses appear while *Add* is open.
     classes_by_column = {}
     for column in table_layouts.list_columns(items):
+        # A hash tells nobody anything at a screen. On paper, it identifies the file that was signed.
+        if column.name == "sha256" and not drawing.view.is_on_paper:
+            continue
         is_asked_for = drawing.asks and drawing.node.block.asks_for_column(column.name, drawing.view.names)
         if is_asked_for or table_layouts.is_in_use(items, column):
             classes_by_column[column] = f"is-{column.name}"
@@ -83,6 +86,8 @@ def _draw_row(
         content = draw_value(row[column.name], blank)
         if not drawing.form and (mark := drawing.node.block.name_mark(row, column.name)) and drawing.may_use_sdk:
             content = format_html('{} <span class="badge is-derived">{}</span>', content, mark)
+        if drawing.node.block.takes_files and not cells and row["sha256"].change == "changed":
+            content = format_html('{} <ins id="{}">another file</ins>', content, row["sha256"].fragment)
         cells.append((classes, column.label, content))
     if _has_results(drawing):
         cells.append(("", "Last result", "" if is_new else drawing.view.render_test_result(row.stored.title)))

@@ -52,7 +52,7 @@ def draw_value(drawing: Drawing, node: Node, blank: str = "", derived: str = "")
     elif derived:
         content = escape(derived)
     elif blank and view.is_draft:
-        classes, content = f"value {classify_blank(view, node)}", escape(f"[{blank}]")
+        classes, content = f"value {classify_blank(view, node)}", escape(blank)
         if node.spec.kind in ("choice", "yesno"):
             classes += " has-choices"
     elif node.parent and node.parent.identity == NEW_ROW:

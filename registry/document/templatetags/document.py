@@ -10,6 +10,7 @@ from registry.delivery import repeated_writes
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
 from registry.design.diff.retried import list_retry_changes
+from registry.design.phrases import lower_first
 from registry.design.record import message_retries
 from registry.design.record.contracts import BaseUrl, Contract
 from registry.design.record.events import Event
@@ -51,6 +52,8 @@ register.filter("explained_block", note_places.find_explained_block)
 register.filter("shared_headers", operation_headers.describe_shared)
 register.filter("own_headers", operation_headers.describe_own)
 register.filter("shows_policy", contents.shows_policy)
+register.filter("shows_list", contents.shows_list)
+register.filter("contract_verb", wording.choose_contract_verb)
 register.filter("order_of", message_retries.describe_order)
 register.simple_tag(message_retries.list_new_order_sentences)
 register.simple_tag(list_retry_changes)
@@ -195,6 +198,11 @@ def has_unsent_envelope(event: Event) -> bool:
 @register.filter(name="place_in")
 def find_place(pointer: str, revision: Revision) -> str:
     return build_tree(revision.record, revision.identities).find_nearest(pointer).id
+
+
+@register.filter(name="first_row_blank")
+def name_first_row(items: Node) -> str:
+    return f"Add the first {lower_first(items.spec.inner.TITLE)}"
 
 
 @register.filter(name="pair_label")

@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 
 from registry.design.record.monitoring import Metric
+from registry.design.record.base import is_slug
 
 from .blocks import Block, Heading, Pair, Table, strip_markdown, to_plain_text
 from .markdown import MarkdownReader
@@ -145,7 +146,8 @@ class PrintedReader(MarkdownReader):
                 return
             if contract is block:
                 self.read_titles = frozenset()
-                self._read_named_heading(block, "Integration", block.title)
+                short_name = block.title.rpartition(" · ")[2]
+                self._read_named_heading(block, "Integration", short_name if is_slug(short_name) else "")
                 return
         if not sections:
             self.read_titles = frozenset()

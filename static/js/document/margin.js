@@ -1,10 +1,12 @@
 // Moves each remark and comment level with its value, or below the one above it, and marks that value.
+// A block that has the whole page moves down until the remarks above it have ended.
 
 import { documentPage } from "./reading.js";
 
 export const margin = {
   GAP: 8,
   ITEMS: ":is(.block-remarks, .block-threads, .comment-forms) > :not(.is-count)",
+  WIDE_BLOCKS: ".doc-block:is(.is-table, :has(.free-text :is(table, .drawing)))",
   watcher: new ResizeObserver(() => requestAnimationFrame(() => margin.align())),
   watched: new WeakSet(),
 
@@ -17,7 +19,8 @@ export const margin = {
   align() {
     const plans = [...documentPage.root.querySelectorAll("section[data-chapter]")].map((chapter) => this.plan(chapter));
     for (const value of documentPage.root.querySelectorAll(".has-remark")) value.classList.remove("has-remark");
-    for (const { chapter, height, moves } of plans) {
+    for (const { chapter, height, moves, wideBlocks } of plans) {
+      for (const { block, room } of wideBlocks) block.style.borderTop = room ? `${room}px solid transparent` : "";
       chapter.style.minHeight = `${height}px`;
       for (const { item, value, shift } of moves) {
         item.style.translate = `0 ${shift}px`;
@@ -30,13 +33,31 @@ export const margin = {
   plan(chapter) {
     const { top } = chapter.getBoundingClientRect();
     const moves = [...chapter.querySelectorAll(this.ITEMS)].map((item) => this.measure(item));
+    const wideBlocks = this.measureWideBlocks(chapter);
+    const steps = [...moves.filter(({ isBeside }) => isBeside), ...wideBlocks];
     let free = top;
-    for (const move of moves.filter(({ isBeside }) => isBeside).sort((one, other) => one.goal - other.goal)) {
-      const start = Math.max(move.goal, free);
-      move.shift = Math.round(start - move.restingTop);
-      free = start + move.item.offsetHeight + this.GAP;
+    // How far everything from here on will move, once the blocks above it have their new room.
+    let growth = 0;
+    for (const step of steps.sort((one, other) => one.goal - other.goal)) {
+      const goal = step.goal + growth;
+      const start = Math.max(goal, free);
+      if (step.block) {
+        step.room = Math.round(start - goal);
+        growth += step.room - step.oldRoom;
+      } else {
+        step.shift = Math.round(start - growth - step.restingTop);
+        free = start + step.item.offsetHeight + this.GAP;
+      }
     }
-    return { chapter, moves, height: Math.round(free - top) };
+    return { chapter, moves, wideBlocks, height: Math.round(free - top) };
+  },
+
+  measureWideBlocks(chapter) {
+    return [...chapter.querySelectorAll(this.WIDE_BLOCKS)].map((block) => ({
+      block,
+      goal: block.getBoundingClientRect().top,
+      oldRoom: block.clientTop,
+    }));
   },
 
   measure(item) {

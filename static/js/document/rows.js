@@ -103,6 +103,8 @@ export const rows = {
     for (const row of root.querySelectorAll(`[data-list="${this.activeList}"] tr[data-row]:not(.is-new)`)) {
       const cell = row.querySelector(".row-buttons");
       if (!cell || cell.children.length) continue;
+      // A finger can't hover, so a tap opens the handle.
+      cell.tabIndex = -1;
       cell.append(...document.getElementById("row-buttons").content.cloneNode(true).children);
       for (const button of cell.children) {
         button.value += `:${row.dataset.row}`;

@@ -14,6 +14,7 @@ from tests.console.browsing import markup, sign_in, text
 from tests.console.importing.imported import get_current_draft
 from tests.console.importing.previews import resubmit, upload_file
 from tests.drafts import save_section
+from tests.registry.exporting.exported_text import extract_text
 from tests.registry.importers.confluence_pages import EXPORTED_PAGE, STORED_PAGE
 from tests.registry.importers.documents.sample_documents import AGREEMENT, build_word
 from tests.registry.review.bundles import rewrite_checksums, unpack_bundle
@@ -41,6 +42,9 @@ def test_a_note_shows_its_picture_in_the_document_the_preview_and_the_review(dra
     for page in (browser.get(f"{PAGE}design/"), preview, browser.get(f"{PAGE}review/")):
         assert "<strong>excluded</strong>" in markup(page)
         assert f'<img src="/attachments/{PNG_DIGEST}/flow.png"' in markup(page)
+        assert PNG_DIGEST not in text(page)
+    assert PNG_DIGEST in browser.get(f"{PAGE}exports/markdown/").text
+    assert PNG_DIGEST in extract_text("docx", browser.get(f"{PAGE}exports/docx/").content)
 
 
 def test_search_finds_the_text_of_a_note(draft, ann):

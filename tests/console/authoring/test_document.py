@@ -24,16 +24,16 @@ Service levels
 2 Topology
 Components
 3 Service contracts
-3.1 payments-api
+3.1 Order Service calls Payment Service · REST · payments-api
 Authentication
+Operations 1
+POST /payments
+Error handling
 Retries and timeouts
 Retries
 Timeouts
 Circuit breaker
 Rate limits
-Operations 1
-POST /payments
-Error handling
 4 Events
 Topics and queues
 Ordering guarantees
@@ -59,9 +59,7 @@ def list_headings(page: str) -> list[str]:
 
 
 @pytest.mark.long("authoring")
-def test_headings_follow_the_templates_chapters_with_the_policy_first(
-    client: Client, ann: Person, draft: Revision
-) -> None:
+def test_headings_follow_the_template(client: Client, ann: Person, draft: Revision) -> None:
     sections = {
         "topics": [{"name": "orders"}],
         "consistency": {"model": "eventual"},
@@ -102,7 +100,7 @@ def test_systems_appear_by_their_current_names(client: Client, ann: Person, draf
     System.objects.filter(slug="order-service").update(name="Till")
     page_text = text(client.get(reverse("design", args=["orders-to-payments"])))
     document_text = page_text[page_text.index("Document history") :]
-    assert "Till calls Payment Service over" in document_text
+    assert "Till calls Payment Service ·" in document_text
     assert "Till, stranger" in document_text
     assert re.findall(".{0,40}order-service.{0,20}", document_text) == []
 

@@ -14,13 +14,14 @@ from tests.record_fields import build_full_document, list_cases
 
 pytestmark = pytest.mark.long("sweeps")
 
+HASH = "attachments.0.sha256"
+"""It follows from its file, and only exports show it."""
 NOT_TYPED = {
-    "attachments.0.sha256",
     "overview.custom_fields.0.name",
     "contracts.0.idempotent_by_nature",
     "contracts.0.retries_only_queries",
 }
-"""A hash follows from its file, a custom field's name from its definition, and the last two from *Idempotent*."""
+"""A custom field's name follows from its definition, and the last two from *Idempotent*."""
 
 
 def read_value(page, address):
@@ -47,7 +48,7 @@ def test_each_field_can_be_changed_and_is_shown(section, draft, ann):
         baker.make(model, slug="omega-two", name="omega-two")
     client = sign_in(ann)
     for case in list_cases():
-        if case.address.partition(".")[0] != section:
+        if case.address.partition(".")[0] != section or case.address == HASH:
             continue
         store(case.build_document(case.new if case.address in NOT_TYPED else case.old), ann)
         if case.address not in NOT_TYPED:
@@ -73,7 +74,7 @@ def open_block_with(address, page, person):
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", get_args(Protocol))
 def test_no_protocol_hides_a_value_from_a_reader(protocol, draft, ann, cora):
-    cases = [case for case in list_cases() if case.address != "contracts.0.protocol"]
+    cases = [case for case in list_cases() if case.address not in ("contracts.0.protocol", HASH)]
     document = {"contracts": [{"protocol": protocol}]}
     for case in cases:
         case.build_document(case.new, document)

@@ -119,7 +119,9 @@ def test_each_paragraph_follows_its_values_under_the_templates_heading(name, pag
         signs = [heading] if heading else MARKER.findall(block.get_text())
         assert any(sign in above for sign in signs), block["data-pointer"]
         if contract := block.find_parent(class_="contract"):
-            assert text.partition(words)[0].rpartition("Integration: ")[2].startswith(read_text(contract.h3)[3:])
+            assert (
+                text.partition(words)[0].rpartition("Integration: ")[2].startswith(read_text(contract.h3).split()[-1])
+            )
 
 
 @pytest.mark.parametrize("title", [None, "Note"])

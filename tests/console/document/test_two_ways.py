@@ -76,7 +76,7 @@ def test_one_form_starts_a_two_way_record_whose_address_is_only_text(catalog, an
     revision, page = load_revision(), client.get(DESIGN)
     assert [finding.message for finding in revisions.list_findings(revision) if finding.severity == "error"] == []
     assert [contract.through for contract in revision.record.contracts] == ["hub", "hub"]
-    assert "Payment Service connects to Order Service over HL7 v2" in text(page)
+    assert "Payment Service connects to Order Service · HL7 v2" in text(page)
     assert address in text(page)
     assert f'href="{address}' not in page.text
     assert "lab.example" not in str(compile_settings(revision.record, "production"))

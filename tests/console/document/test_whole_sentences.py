@@ -90,9 +90,9 @@ def test_no_sentence_has_a_hole(protocol, mode):
 @pytest.mark.parametrize(
     ("address", "sentence", "blank"),
     [
-        ("retry.delays_ms", "Retry 2 times, on 503.", "[delays]"),
-        ("timeouts.read_ms", "1 s to connect, 9 s in all, retries included.", "[read timeout]"),
-        ("circuit_breaker.open_seconds", "Stop calling when 40 % of the calls in 30 s fail.", "[pause]"),
+        ("retry.delays_ms", "Retry 2 times, on 503.", "delays"),
+        ("timeouts.read_ms", "1 s to connect, 9 s in all, retries included.", "read timeout"),
+        ("circuit_breaker.open_seconds", "Stop calling when 40 % of the calls in 30 s fail.", "pause"),
     ],
 )
 def test_a_reader_gets_no_clause_where_an_author_gets_a_blank(address, sentence, blank):

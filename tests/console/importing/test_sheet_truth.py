@@ -2,7 +2,6 @@
 
 import csv
 import io
-import re
 
 import pytest
 
@@ -92,7 +91,7 @@ def test_the_source_writes_the_file_and_nobody_is_said_to_connect(client, ann):
     [contract] = load_draft("ledger-to-bank").record.contracts
     assert getattr(contract, contract.definition.written_by or "name") == "ledger"
     page = text(client.get("/integrations/ledger-to-bank/design/"))
-    assert re.search(r"Bank receives Files from Ledger ?\.", page)
+    assert "Bank receives files from Ledger" in page
     assert "connects to" not in page and "direction not stated" not in page
 
 

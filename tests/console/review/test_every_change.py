@@ -23,12 +23,20 @@ pytestmark = [pytest.mark.django_db, pytest.mark.long("sweeps")]
 @pytest.mark.parametrize("section", SECTIONS)
 def test_each_field_is_marked_when_it_is_changed_added_or_removed(section):
     for case in list_cases():
-        if case.address.partition(".")[0] != section:
+        if case.address.partition(".")[0] != section or case.address == "attachments.0.sha256":
             continue
         old, new, without = (case.build_document(content) for content in (case.old, case.new, None))
         for other in (old, without, dict[str, Any]()):
             assert case.document_words in read_marks(compare(other, new), "ins"), case
             assert case.document_words in read_marks(compare(new, other), "del"), case
+
+
+def test_a_replaced_attachment_is_marked_without_its_hash():
+    before, after = ({"attachments": [{"name": "flow.png", "sha256": digit * 64}]} for digit in "ab")
+    page = compare(before, after)
+    assert "flow.png another file" in read_text(page)
+    assert read_marks(page, "ins") == "another file"
+    assert "aaaa" not in read_text(page) and "bbbb" not in read_text(page)
 
 
 def test_a_moved_item_of_each_list_is_named():
