@@ -14,13 +14,15 @@ from django.utils.safestring import SafeString
 from registry.design.record.field_names import spell_path
 from registry.design.record.findings import Finding, RelatedPlace
 from registry.document.text.visible_text import make_visible
-from registry.models import Environment, Integration, System
+from registry.models import Environment, Integration, System, Team
 
 _SLUG = r"(?<![\w./-])([a-z0-9][a-z0-9-]*)(?![\w/-]|\.\w)"
 _PLACES = (
     ("environment", re.compile(rf" in {_SLUG}")),
     ("system", re.compile(rf"(?:→|consumers of|contracts may send) {_SLUG}")),
     ("system", re.compile(rf"{_SLUG} →")),
+    ("system", re.compile(rf" from {_SLUG} to \S+ before\)")),
+    ("system", re.compile(rf" to {_SLUG} before\)")),
 )
 """A slug can be an ordinary word, so only its place in the sentence tells that it is one."""
 _MARK = re.compile(r"<data-name (\w+)>([^<]*)</data-name>")
@@ -67,7 +69,7 @@ def with_names(content: SafeString) -> SafeString:
     if not slugs:
         return content
     queries = []
-    for model in (System, Integration, Environment):
+    for model in (System, Team, Integration, Environment):
         rows = model.objects.filter(slug__in=slugs).order_by()
         queries.append(rows.values_list(Value(model.__name__.lower()), "slug", "name"))
     names = {

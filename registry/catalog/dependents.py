@@ -7,8 +7,8 @@ from django.db.models import Model
 from registry import models
 
 KEEP = "Keep it for as long as these are stored."
-OF_INTEGRATION = "integration__slug"
-OF_ENVIRONMENT = "environment__slug"
+OF_INTEGRATION = "integration__name"
+OF_ENVIRONMENT = "environment__name"
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,8 +30,8 @@ _OF_TEAM = (
 )
 _OF_SYSTEM = (
     Dependent(models.Instance, "system", "instances in", OF_ENVIRONMENT, KEEP),
-    Dependent(models.ScenarioResult, "system", "test results of", "revision__integration__slug", KEEP),
-    Dependent(models.FailedTest, "system", "failed tests of", "revision__integration__slug", KEEP),
+    Dependent(models.ScenarioResult, "system", "test results of", "revision__integration__name", KEEP),
+    Dependent(models.FailedTest, "system", "failed tests of", "revision__integration__name", KEEP),
     Dependent(models.Token, "system", "service tokens", "name"),
     Dependent(models.NameRule, "system", "rules for names in telemetry", "name"),
     Dependent(models.UnservedDay, "system", "calls without settings in", OF_ENVIRONMENT),
@@ -45,12 +45,12 @@ _OF_ENVIRONMENT = (
         OF_INTEGRATION,
         "Releases are never deleted. Rename the environment, or let it get versions only by promotion.",
     ),
-    Dependent(models.Environment, "promoted_from", "environments", "slug", "Promote them from another."),
+    Dependent(models.Environment, "promoted_from", "environments", "name", "Promote them from another."),
     Dependent(models.Broker, "environment", "brokers", "slug", "Delete them first."),
     Dependent(models.TelemetryServer, "environment", "a telemetry server", "url", "Disconnect it first."),
     Dependent(models.Alertmanager, "environment", "an Alertmanager", "url", "Disconnect it first."),
     Dependent(models.SyntheticCheck, "environment", "synthetic checks of", OF_INTEGRATION, "Stop them first."),
-    Dependent(models.Instance, "environment", "instances of", "system__slug", KEEP),
+    Dependent(models.Instance, "environment", "instances of", "system__name", KEEP),
     Dependent(models.InstanceReport, "environment", "reports of instances on", OF_INTEGRATION, KEEP),
     Dependent(models.Override, "environment", "overrides of", OF_INTEGRATION, KEEP),
     Dependent(models.Rollout, "environment", "rollouts of", OF_INTEGRATION, KEEP),
@@ -60,7 +60,7 @@ _OF_ENVIRONMENT = (
     Dependent(models.TrafficMinute, "environment", "recent traffic of", OF_INTEGRATION),
     Dependent(models.VersionMinute, "environment", "recent calls of versions of", OF_INTEGRATION),
     Dependent(models.CallResult, "environment", "results of calls of", OF_INTEGRATION),
-    Dependent(models.UnservedDay, "environment", "calls without settings of", "system__slug"),
+    Dependent(models.UnservedDay, "environment", "calls without settings of", "system__name"),
     Dependent(models.FileFeed, "environment", "file deliveries of", OF_INTEGRATION),
     Dependent(models.MessageHour, "environment", "message counts of", OF_INTEGRATION),
     Dependent(models.TrafficDay, "environment", "daily traffic of", OF_INTEGRATION),
@@ -86,7 +86,7 @@ _OF_PROPOSAL = (
     Dependent(models.SignOff, "review__integration", "signatures by", "username"),
     Dependent(models.Comment, "thread__revision__integration", "comments by", "by__username"),
     # Only its author may know who has written a comment that wasn't sent.
-    Dependent(models.PendingComment, "revision__integration", "unsent comments on", "revision__integration__slug"),
+    Dependent(models.PendingComment, "revision__integration", "unsent comments on", "revision__integration__name"),
     Dependent(models.Description, "integration", "API descriptions", "name"),
     Dependent(models.FollowedSource, "integration", "followed URLs of", "contract"),
     Dependent(models.Tagging, "integration", "its use of the tags", "tag__slug"),

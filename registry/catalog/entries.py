@@ -325,15 +325,18 @@ def load_first_catalogs(records: Mapping[str, DesignRecord]) -> dict[str, Catalo
     for (slug, record), own_systems in zip(records.items(), systems, strict=True):
         # Rules take each system of a catalog for one that the record names.
         slugs = shared.systems.intersection(system for system, *_ in own_systems)
+        owners = {system: shared.owners[system] for system in slugs & shared.owners.keys()}
+        teams = shared.teams.intersection(party.team for party in record.parties)
         catalogs[slug] = replace(
             shared,
             slug=slug,
             systems=slugs,
             system_names={system: shared.system_names[system] for system in slugs},
-            owners={system: shared.owners[system] for system in slugs & shared.owners.keys()},
+            owners=owners,
             external_systems=slugs & shared.external_systems,
             system_values={system: shared.system_values[system] for system in slugs},
-            teams=shared.teams.intersection(party.team for party in record.parties),
+            teams=teams,
+            team_names={team: shared.team_names[team] for team in teams.union(owners.values())},
         )
     return catalogs
 
@@ -344,8 +347,8 @@ def _collect_system_names(record: DesignRecord) -> set[str]:
 
 # `secrets` has the descriptions with secrets that the unapproved version has added, each as its name and the places.
 _NAMES_AND_SWITCHES = """
-SELECT ARRAY(SELECT slug FROM registry_team WHERE slug = ANY(%(teams)s)) AS teams,
-    ARRAY(SELECT slug FROM registry_environment) AS environments,
+SELECT ARRAY(SELECT ARRAY[slug, name] FROM registry_team WHERE slug = ANY(%(teams)s)) AS teams,
+    ARRAY(SELECT ARRAY[slug, name] FROM registry_environment) AS environments,
     (SELECT slug FROM registry_integration WHERE id = %(integration)s) AS slug,
     ARRAY(
         SELECT concat_ws(' ', system_slug, named_team_slug, team_slug) FROM registry_handover
@@ -381,14 +384,19 @@ def _load_catalog(records: Sequence[DesignRecord], integration_id: int | None) -
         measured_loads |= {(contract, consumer, provider): load for contract, provider, load in system_loads}
     # Plain SQL, because every save of a draft and every file of a plan runs it.
     subject = CustomField.Subject.INTEGRATION
-    [stored] = sql.select(_NAMES_AND_SWITCHES, teams=sorted(teams), integration=integration_id, subject=subject.value)
+    owners = {system: team for system, team, *_ in rows if team}
+    team_slugs = sorted(teams.union(owners.values()))
+    [stored] = sql.select(_NAMES_AND_SWITCHES, teams=team_slugs, integration=integration_id, subject=subject.value)
+    team_names, environment_names = dict(stored.teams), dict(stored.environments)
     return Catalog(
         systems=frozenset(system for system, *_ in rows),
         system_names={system: name for system, _, _, name, *_ in rows},
-        owners={system: team for system, team, *_ in rows if team},
+        owners=owners,
         external_systems=frozenset(system for system, _, is_external, *_ in rows if is_external),
-        teams=frozenset(stored.teams),
-        environments=frozenset(stored.environments),
+        teams=frozenset(teams.intersection(team_names)),
+        team_names=team_names,
+        environments=frozenset(environment_names),
+        environment_names=environment_names,
         measured_loads=measured_loads,
         requires_completeness=stored.requires_completeness,
         requires_details=stored.requires_details,

@@ -26,8 +26,8 @@ def block_if_needed(plan: DeletionPlan, team: Team) -> None:
     if not other_signer_ids:
         return
     reviews = Review.objects.open().select_related("integration", "submitted_by").prefetch_related("sign_offs")
-    slugs = [review.integration.slug for review in reviews if _loses_signers(review, other_signer_ids)]
-    plan.block_if_used("reviews that can't finish without its members", slugs, "Wait until they end.")
+    names = [review.integration.name for review in reviews if _loses_signers(review, other_signer_ids)]
+    plan.block_if_used("reviews that can't finish without its members", names, "Wait until they end.")
 
 
 def _list_rules_needing_more(role: Role, signer_count: int) -> list[str]:

@@ -85,7 +85,7 @@ def plan_team_deletion(team: Team) -> DeletionPlan:
     plan.add_dependents(team)
     _block_if_party(plan, IndexedParty.objects.filter(Q(team_slug=team.slug) | Q(named_team_slug=team.slug)))
     reviews = Review.objects.open().filter(requirement__teams__icontains=f'"{team.slug}"')
-    plan.block_if_used("open reviews", list_names(reviews, "integration__slug"), "Wait until they end.")
+    plan.block_if_used("open reviews", list_names(reviews, "integration__name"), "Wait until they end.")
     _block_if_in_rules(plan, ApprovalRule.objects.filter(teams__contains=[team.slug]))
     webhooks = Webhook.objects.filter(team=team.slug)
     plan.block_if_used("webhooks", list_names(webhooks, "name"), "Change or delete them first.")
@@ -100,13 +100,14 @@ def plan_system_deletion(system: System) -> DeletionPlan:
     rows = IndexedSystem.objects.not_retired()
     involvements = rows.filter(system=system.slug) | rows.spelled_like(system)
     roles_by_integration = defaultdict(set)
-    for slug, role in involvements.values_list("revision__integration__slug", "role").distinct():
-        roles_by_integration[slug].add(role)
-    slugs_by_use = defaultdict(list)
-    for slug, roles in roles_by_integration.items():
-        slugs_by_use[next((use for role, use in USES.items() if role in roles), "integrations")].append(slug)
-    for use, slugs in sorted(slugs_by_use.items()):
-        plan.block_if_used(use, slugs, REMOVE_FROM_RECORDS)
+    columns = ("revision__integration__slug", "revision__integration__name", "role")
+    for slug, name, role in involvements.values_list(*columns).distinct():
+        roles_by_integration[slug, name].add(role)
+    names_by_use = defaultdict(list)
+    for (_, name), roles in roles_by_integration.items():
+        names_by_use[next((use for role, use in USES.items() if role in roles), "integrations")].append(name)
+    for use, names in sorted(names_by_use.items()):
+        plan.block_if_used(use, names, REMOVE_FROM_RECORDS)
     _block_if_in_rules(plan, ApprovalRule.objects.filter(systems__contains=[system.slug]))
     _block_if_valid(plan, Token.objects.filter(system=system))
     plan.add_dependents(system)
@@ -122,7 +123,7 @@ def plan_environment_deletion(environment: Environment) -> DeletionPlan:
     plan = DeletionPlan(f"The environment {environment.name}", model_to_dict(environment))
     plan.add_dependents(environment)
     _block_if_valid(plan, Token.objects.filter(environment=environment))
-    plan.block_if_used("integrations", list_names(_select_naming(environment), "slug"), REMOVE_FROM_RECORDS)
+    plan.block_if_used("integrations", list_names(_select_naming(environment), "name"), REMOVE_FROM_RECORDS)
     return plan
 
 
@@ -142,7 +143,7 @@ def _select_naming(environment: Environment) -> QuerySet[Integration]:
 
 def _block_if_party(plan: DeletionPlan, parties: QuerySet[IndexedParty]) -> None:
     current_parties = parties.filter(pk__in=IndexedParty.objects.not_retired().values("pk"))
-    plan.block_if_used("integrations", list_names(current_parties, "revision__integration__slug"), REMOVE_FROM_RECORDS)
+    plan.block_if_used("integrations", list_names(current_parties, "revision__integration__name"), REMOVE_FROM_RECORDS)
 
 
 def _block_if_in_rules(plan: DeletionPlan, rules: QuerySet[ApprovalRule]) -> None:

@@ -77,8 +77,11 @@ class DocumentView:
     @cached_property
     def root(self) -> Node:
         if self.before is None:
-            return build_tree(self.record, self.identities)
-        return ComparedNode.from_records(self.before, self.record, self.identities)
+            root = build_tree(self.record, self.identities)
+        else:
+            root = ComparedNode.from_records(self.before, self.record, self.identities)
+        root.catalog_names = self.names
+        return root
 
     @cached_property
     def placed_notes(self) -> PlacedNotes:

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from registry.catalog.catalog_names import MODELS
 from registry.design.phrases import lower_first
 from registry.design.record import DesignRecord
 from registry.design.record.field_names import find_name, spell_path
@@ -32,6 +33,8 @@ class Node(AnsweredNode):
     """In a comparison: "changed", or "added" or "removed" for an item and everything in it."""
     moved_from = 0
     """In a comparison: the earlier position of a moved item, counted from 1."""
+    catalog_names: Names | None = None
+    """On the root of a document that people read: the names for rows whose key is a slug."""
 
     @property
     def is_typed(self) -> bool:
@@ -90,7 +93,13 @@ class Node(AnsweredNode):
         key = self.stored.item_key
         if key != self.stored.full_key and self.parent and sum(row.stored.item_key == key for row in self.parent) > 1:
             key = self.stored.full_key
-        return f"{self.spec.label} {key or self.index + 1}"
+        return f"{self.spec.label} {self._name_key(key) if key else self.index + 1}"
+
+    def _name_key(self, key: str) -> str:
+        kind = self[self.stored.KEY].spec.suggestions if self.stored.KEY else ""
+        if self.root.catalog_names is None or kind not in MODELS:
+            return key
+        return self.root.catalog_names.get_by_slug(kind).get(key, key)
 
     @property
     def short_title(self) -> str:

@@ -5,14 +5,19 @@ import re
 import pytest
 from bs4 import BeautifulSoup
 from django.urls import reverse
+from model_bakery import baker
 
 from registry.catalog import entries
-from registry.models import Environment, Membership, Notice, System, Team
+from registry.models import Environment, Membership, Notice, System, Team, Webhook
 from tests.console.browsing import sign_in, text
+from tests.console.document.blocks import store
 
 pytestmark = pytest.mark.long("authoring")
-SLUG = re.compile(r"(?<![\w./@#-])(?:order-service|payment-service|checkout|staging)(?![\w/@-]|\.\w)")
-"""The other slugs of the sample are everyday words."""
+SLUG = re.compile(
+    r"(?<![\w./@#-])(?<!\d \()(?<!short name )"
+    r"(?:order-service|payment-service|orders-to-payments|checkout|staging)(?![\w/@-]|\.\w)"
+)
+"""The other slugs of the sample are everyday words. In brackets, a slug may follow its name."""
 RECORD = "/integrations/orders-to-payments"
 CATALOG_PAGES = ["/", "/integrations/", "/systems/", "/systems/order-service/", "/teams/", "/teams/checkout/"]
 DELETION_PAGES = ["/systems/order-service/delete/", "/teams/checkout/delete/", "/environments/staging/delete/"]
@@ -51,6 +56,25 @@ def test_pages_and_notices_of_a_live_integration_have_names(renamed, approved, a
     paths += [*CATALOG_PAGES, *DELETION_PAGES, "/landscape/", reverse("audit-log")]
     assert list_sentences_with_slugs(ada, paths) == []
     assert [notice.text for notice in Notice.objects.all() if SLUG.search(f"{notice.title} {notice.text}")] == []
+
+
+def test_findings_and_their_places_have_names(renamed, draft, ann):
+    document = draft.document
+    consumer, provider = document["parties"]
+    document["parties"] = [consumer | {"team": None}, provider | {"team": "checkout"}]
+    document["contracts"][0] |= {"consumer": "payment-service", "provider": "order-service"}
+    store(document, ann)
+    paths = [f"{RECORD}/design/", f"{RECORD}/submit/"]
+    assert all("belongs to Team number" in text(sign_in(ann).get(path)) for path in paths)
+    assert list_sentences_with_slugs(ann, paths) == []
+
+
+def test_the_pages_of_administrators_have_names(renamed, approved, ada):
+    baker.make(Webhook, team="checkout", url="https://chat.example/hook")
+    System.objects.filter(slug="order-service").update(team=Team.objects.get(slug="payments"))
+    paths = [reverse("connections"), reverse("team-differences")]
+    assert all(Team.objects.get(slug="checkout").name in text(sign_in(ada).get(path)) for path in paths)
+    assert list_sentences_with_slugs(ada, paths) == []
 
 
 @pytest.mark.parametrize("format_name", ["markdown", "html"])

@@ -75,7 +75,10 @@ def test_a_name_that_matches_no_system_is_a_doubt_until_the_system_is_added(kim,
 def test_the_hints_button_adds_the_party(draft, kim, ann):
     store(build_document(saga=build_saga(service="Marked Kitchen")), ann)
     run_command(
-        sign_in(ann), "repair", "saga.steps[Cook].service", "Add zebra as a party, with access for team stripes"
+        sign_in(ann),
+        "repair",
+        "saga.steps[Cook].service",
+        "Add Marked Kitchen as a party, with access for team Stripes",
     )
     assert load_revision().document["parties"] == [*DOCUMENT["parties"], ZEBRA]
 

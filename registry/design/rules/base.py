@@ -70,6 +70,9 @@ class Catalog:
     """That of the record's integration, once it exists."""
     system_names: Mapping[str, str] = field(default_factory=dict, hash=False)
     """The name of each system by its slug."""
+    team_names: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """Those of the record's teams, and of the owners of its systems."""
+    environment_names: Mapping[str, str] = field(default_factory=dict, hash=False)
 
 
 @dataclass(frozen=True)
@@ -89,6 +92,16 @@ class Scope[P: Part]:
     def texts(self) -> list[tuple[str, str]]:
         """Every text in the part, with its path."""
         return list(pointers.iter_texts(self.part))
+
+    def name_system(self, slug: str) -> str:
+        """Messages are for people, so they have names. What the catalog lacks keeps its slug."""
+        return self.catalog.system_names.get(slug, slug) if self.catalog else slug
+
+    def name_team(self, slug: str) -> str:
+        return self.catalog.team_names.get(slug, slug) if self.catalog else slug
+
+    def name_environment(self, slug: str) -> str:
+        return self.catalog.environment_names.get(slug, slug) if self.catalog else slug
 
     @property
     def requires_details(self) -> bool:

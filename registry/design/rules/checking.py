@@ -40,7 +40,7 @@ def check(record: DesignRecord, catalog: Catalog | None = None, *, reuses: bool 
                 findings[index] = _move_to_checklist(finding)
     findings = list(apply_answers(findings, record))
     if catalog:
-        findings += house.check(record, catalog.house_rules, catalog.system_values)
+        findings += house.check(record, catalog.house_rules, catalog.system_values, catalog.environment_names)
     return sort_findings(record, findings)
 
 

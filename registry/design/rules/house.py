@@ -178,7 +178,12 @@ def _convert_error(error: ValidationError) -> InvalidRecord:
     return InvalidRecord([Problem(path, message, "Correct the rule.", first["loc"])])
 
 
-def check(record: DesignRecord, rules: Iterable[HouseRule], systems: SystemValues | None = None) -> list[Finding]:
+def check(
+    record: DesignRecord,
+    rules: Iterable[HouseRule],
+    systems: SystemValues | None = None,
+    environment_names: Mapping[str, str] | None = None,
+) -> list[Finding]:
     """A rule about a policy also applies to the policy of each environment and operation."""
     findings: list[Finding] = []
     variants: list[PolicyVariant] | None = None
@@ -188,7 +193,7 @@ def check(record: DesignRecord, rules: Iterable[HouseRule], systems: SystemValue
         if not rule.is_about_policy:
             continue
         if variants is None:
-            variants = list_variants(record)
+            variants = list_variants(record, environment_names or {})
         findings += _check_variants(variants, rule, systems or {}, common)
     return list(dict.fromkeys(findings))
 

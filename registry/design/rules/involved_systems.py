@@ -41,17 +41,18 @@ def check_system_not_party(scope: Scope[DesignRecord]) -> RuleResults:
         role, duty = _DUTIES[reference.meaning.names_system]
         yield (
             reference.pointer,
-            f"{reference.text} {duty}, but is not a party, so its team doesn't sign.",
+            f"{scope.name_system(reference.text)} {duty}, but is not a party, so its team doesn't sign.",
             "A party's team gets access to the integration and its dead letters, and its services to the settings.",
-            _add_party(scope.record, slug, role, scope.catalog.owners.get(slug)),
+            _add_party(scope, slug, role, scope.catalog.owners.get(slug)),
         )
 
 
-def _add_party(record: DesignRecord, slug: str, role: str, team: str | None) -> Repair:
-    label = f"Add {slug} as a party"
+def _add_party(scope: Scope[DesignRecord], slug: str, role: str, team: str | None) -> Repair:
+    label = f"Add {scope.name_system(slug)} as a party"
     if team:
-        label += f", with access for team {team}"
-    return set_value(label, "/parties", [*documents.dump(record.parties), {"role": role, "system": slug, "team": team}])
+        label += f", with access for team {scope.name_team(team)}"
+    party = {"role": role, "system": slug, "team": team}
+    return set_value(label, "/parties", [*documents.dump(scope.record.parties), party])
 
 
 @rule("name-matches-no-system", Severity.HINT, "A name that matches no system", on=DesignRecord)

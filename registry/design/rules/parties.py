@@ -42,8 +42,18 @@ def check_key_twice(scope: Scope[DesignRecord]) -> RuleResults:
     """
     for pointer, part in pointers.walk(scope.record):
         for name in _get_list_fields(type(part)):
-            for key in _find_duplicate_keys(getattr(part, name)):
-                yield pointers.join(pointer, name), About(key[:100], "is used twice."), "Rename or merge them."
+            items = getattr(part, name)
+            for key in _find_duplicate_keys(items):
+                subject = _name_key(scope, items[0], key)[:100]
+                yield pointers.join(pointer, name), About(subject, "is used twice."), "Rename or merge them."
+
+
+def _name_key(scope: Scope[DesignRecord], item: Part, key: str) -> str:
+    if isinstance(item, Party):
+        return scope.name_system(key)
+    if item.KEY == "environment" or isinstance(item, TestEnvironment):
+        return scope.name_environment(key)
+    return key
 
 
 @cache
@@ -79,7 +89,7 @@ def check_contract_party_unknown(scope: Scope[Contract]) -> RuleResults:
     for name in ("consumer", "provider"):
         system = getattr(scope.part, name)
         if system is not None and party_systems and system not in party_systems:
-            message = About(system, "is not a party of this integration.")
+            message = About(scope.name_system(system), "is not a party of this integration.")
             yield name, message, "Add it to the parties, or correct the name."
 
 
@@ -98,7 +108,7 @@ def check_contract_role_differs(scope: Scope[Contract]) -> RuleResults:
         system = getattr(scope.part, role)
         roles = {party.role for party in scope.record.parties if party.system == system and party.role}
         if system is not None and roles and role not in roles:
-            message = f"{system} is the {next(iter(roles))} among the parties."
+            message = f"{scope.name_system(system)} is the {next(iter(roles))} among the parties."
             if has_opposite_contracts(scope.record):
                 repair = set_value("Make it bidirectional", "/overview.type", "bidirectional")
                 yield role, message, "The contracts go both ways, so choose the type Bidirectional.", repair
@@ -122,7 +132,7 @@ def check_middleware_only_in_text(scope: Scope[Contract]) -> RuleResults:
             "through",
             message,
             "Name it here if this contract passes through it.",
-            set_value(f"Name {slug}", "through", slug),
+            set_value(f"Name {scope.name_system(slug)}", "through", slug),
         )
 
 
@@ -145,7 +155,7 @@ def check_party_unused(scope: Scope[Party]) -> RuleResults:
     if name is not None and has_other_uses and name not in map(names.identify, uses):
         yield (
             "system",
-            f"No contract, event or topic names {name}.",
+            f"No contract, event or topic names {scope.name_system(name)}.",
             "Add it to a contract, event or topic, or remove it.",
         )
 
@@ -171,7 +181,8 @@ def check_publisher_unknown(scope: Scope[Part]) -> RuleResults:
     if name is None or not parties or name in parties | services:
         return
     if SystemNames(scope.record, scope.catalog.system_names if scope.catalog else None).find(name) not in parties:
-        yield field, About(name, "is not a party of this integration."), "Correct the name, or add the party."
+        message = About(scope.name_system(name), "is not a party of this integration.")
+        yield field, message, "Correct the name, or add the party."
 
 
 @rule("event-without-topic", Severity.HINT, "Event without a topic", on=Event)
@@ -186,7 +197,8 @@ def check_event_without_topic(scope: Scope[Event]) -> RuleResults:
     publisher = scope.part.published_by
     producers = {topic.producer for topic in scope.record.topics}
     if publisher is not None and scope.record.topics and None not in producers and publisher not in producers:
-        yield "published_by", f"{publisher} produces none of the topics.", "Describe the topic it writes to."
+        message = f"{scope.name_system(publisher)} produces none of the topics."
+        yield "published_by", message, "Describe the topic it writes to."
 
 
 @rule("parties-one-team", Severity.HINT, "One team on both sides", on=DesignRecord)
@@ -200,7 +212,7 @@ def check_parties_one_team(scope: Scope[DesignRecord]) -> RuleResults:
     teams = {party.team for party in scope.record.parties if party.team}
     roles = {party.role for party in scope.record.parties}
     if len(teams) == 1 and {"consumer", "provider"} <= roles and all(party.team for party in scope.record.parties):
-        yield "parties", f"{next(iter(teams))} is on both sides.", "Ignore this if it is correct."
+        yield "parties", f"{scope.name_team(teams.pop())} is on both sides.", "Ignore this if it is correct."
 
 
 @merged_rule(
@@ -258,14 +270,18 @@ def check_team_not_owner(scope: Scope[Party]) -> RuleResults:
     if scope.catalog is None or system is None or team not in scope.catalog.teams:
         return
     owner = scope.catalog.owners.get(system, team)
-    if owner != team and f"{system} {team} {owner}" in scope.catalog.handovers:
-        repair = set_value(f"Name {owner}", "team", owner)
-        message = About(system, f"was handed over from {team} to {owner}.")
-        yield "team", message, f"Write {owner}.", Severity.HINT, repair
-    elif owner != team:
-        fix = f"Write {owner}, or ask an administrator to correct the catalog."
-        repair = set_value(f"Name {owner}", "team", owner)
-        yield "team", About(system, f"belongs to {owner}, not {team}. A lead of {owner} signs for it."), fix, repair
+    if owner == team:
+        return
+    system_name, team_name, owner_name = scope.name_system(system), scope.name_team(team), scope.name_team(owner)
+    repair = set_value(f"Name {owner_name}", "team", owner)
+    # Someone who edits a file has to write the slug.
+    advice = f"Write {owner}" if owner_name == owner else f"Write {owner_name} ({owner})"
+    if f"{system} {team} {owner}" in scope.catalog.handovers:
+        message = About(system_name, f"was handed over from {team_name} to {owner_name}.")
+        yield "team", message, f"{advice}.", Severity.HINT, repair
+    else:
+        message = About(system_name, f"belongs to {owner_name}, not {team_name}. A lead of {owner_name} signs for it.")
+        yield "team", message, f"{advice}, or ask an administrator to correct the catalog.", repair
 
 
 @rule(

@@ -1,6 +1,6 @@
 """A record as it would be served in each environment and for each operation that has values of its own."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from ..record import DesignRecord, pointers
@@ -33,17 +33,17 @@ class PolicyVariant:
         return pointer
 
 
-def list_variants(record: DesignRecord) -> list[PolicyVariant]:
+def list_variants(record: DesignRecord, environment_names: Mapping[str, str]) -> list[PolicyVariant]:
     variants = []
     for index, step in enumerate(pointers.list_item_steps(record.contracts)):
-        for label, contract, layers in _vary(record.contracts[index]):
+        for label, contract, layers in _vary(record.contracts[index], environment_names):
             contracts = (*record.contracts[:index], contract, *record.contracts[index + 1 :])
             varied = record.model_copy(update={"contracts": contracts})
             variants.append(PolicyVariant(label, varied, f"contracts{step}.policy", layers))
     return variants
 
 
-def _vary(contract: Contract) -> Iterator[tuple[str, Contract, Layers]]:
+def _vary(contract: Contract, environment_names: Mapping[str, str]) -> Iterator[tuple[str, Contract, Layers]]:
     policy = contract.policy
     operations = list(zip(pointers.list_item_steps(policy.operations), policy.operations, strict=True))
     for step, operation in operations:
@@ -61,9 +61,10 @@ def _vary(contract: Contract) -> Iterator[tuple[str, Contract, Layers]]:
         )
         served = contract.model_copy(update={"policy": own_policy})
         layer = (f"environments{step}", environment)
-        yield f"In {environment.environment}", served, (layer,)
+        name = environment_names.get(environment.environment, environment.environment)
+        yield f"In {name}", served, (layer,)
         for operation_step, operation in operations:
-            label = f"For {operation.operation or 'an operation'} in {environment.environment}"
+            label = f"For {operation.operation or 'an operation'} in {name}"
             yield label, _apply_operation(served, operation), ((f"operations{operation_step}", operation), layer)
 
 

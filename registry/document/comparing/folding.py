@@ -10,8 +10,8 @@ from registry.document.chapters import Chapter
 from registry.document.compared_nodes import has_changes
 from registry.document.document_view import DocumentView
 from registry.document.nodes import Node
-from registry.document.wording import format_contract_title
 from registry.document.note_places import find_chapter
+from registry.document.wording import format_contract_title
 
 MAX_NAMED = 5
 MAX_UNCHANGED_ROWS = 4

@@ -7,7 +7,7 @@ from typing import Any
 from registry.design.record import DesignRecord, documents, labels, pointers
 from registry.design.record.answers import Answer, find_answer
 
-from .cells import emphasize, escape_line_start, format_choice, format_named, write_heading, write_table
+from .cells import RawMarkdown, emphasize, escape_line_start, format_choice, write_heading, write_table
 from .notes import BlockEnd, ChapterEnd, Piece
 
 ANSWER_COLUMNS = ("About", "Answer")
@@ -67,5 +67,5 @@ def _find_end(pointer: str, block_ends: Sequence[BlockEnd]) -> Piece:
 
 def _name_place(pointer: str | None) -> str | None:
     if pointer and _FITS_CODE_TYPE.fullmatch(pointer):
-        return format_named(pointer, {pointer: labels.format_path(pointer)})
+        return RawMarkdown(f"{emphasize(labels.format_path(pointer))} (`{pointer}`)")
     return pointer

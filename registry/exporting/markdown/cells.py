@@ -9,8 +9,10 @@ from typing import Any
 
 from registry.design.record import labels
 from registry.design.record.base import Part, Trait, list_fields_with, spell_duration
+from registry.support.names import derive_slug
 
 UNSTATED = "—"
+SHORT_NAME = "short name "
 PLACEHOLDER = re.compile(r"\{\{\s*\w+\s*\}\}")
 QUALIFIER = r"(?i)(?<![^\s(])(?:not|no|never|except|unless|only|if|but|or|else|otherwise|until|without)(?![^\s)])"
 """A word that the importer takes for a negation, a condition or an alternative, and not for a part of a name."""
@@ -67,11 +69,15 @@ def emphasize(text: str) -> RawMarkdown:
 
 
 def format_named(slug: str | None, names: Mapping[str, str]) -> str | None:
-    """Write a name with the slug that is signed and imported: *Web Shop* (`web-shop`). Other text stays as it is."""
+    """Write a name with the slug that is signed and imported: *Web Shop* (`web-shop`). Other text stays as it is.
+
+    A slug that doesn't follow from the name is called a short name, so that it is recognized in copied text too.
+    """
     name = names.get(slug or "", "").strip()
     if name in ("", slug):
         return slug
-    return RawMarkdown(f"{emphasize(name)} (`{slug}`)")
+    label = "" if derive_slug(name) == slug else SHORT_NAME
+    return RawMarkdown(f"{emphasize(name)} ({label}`{slug}`)")
 
 
 def join_list(values: Iterable[Any]) -> RawMarkdown:

@@ -8,15 +8,17 @@ from collections.abc import Collection, Iterator, Sequence
 
 from registry.design.record.answers import WORDS
 from registry.exporting.markdown.answers import ANSWER_COLUMNS
-from registry.exporting.markdown.cells import UNSTATED, escape, format_choice
+from registry.exporting.markdown.cells import SHORT_NAME, UNSTATED, escape, format_choice
 
-from .blocks import Block, Fence, Table, strip_markdown
+from .blocks import Block, Fence, Heading, Table, strip_markdown
 from .document_builder import NOTHING
+from .phrases import find_slug_after_name
 
 MAX_EMPHASIS_LENGTH = 3_000
 _EMPHASIS = rf"\*(?! )(?P<words>(?:\\.|[^\\*]){{1,{MAX_EMPHASIS_LENGTH}}}+)\*"
-_ADDITION = re.compile(rf"\\.|\*\*|{_EMPHASIS}(?: \(`(?P<slug>[^`\s]+)`\))?")
+_ADDITION = re.compile(rf"\\.|\*\*|{_EMPHASIS}(?: \((?:{SHORT_NAME})?`(?P<slug>[^`\s]+)`\))?")
 _LINE_OF_ANSWER = re.compile(rf"[-*+] (?:\\.|[^\\:])++: {_EMPHASIS}\s*")
+_AROUND_COPIED_NAME = re.compile(r"(\t|[:,] | → |^[\s•]+|% in |^Different in |(?<=\))\s+$)")
 _WORDS_BY_LABEL = {format_choice(kind): words for kind, words in WORDS.items()}
 
 
@@ -27,11 +29,18 @@ def find_plain_lines(lines: Sequence[str], blocks: Sequence[Block]) -> dict[int,
     for block in blocks:
         if isinstance(block, Fence):
             code_lines.update(range(block.line, block.last_line + 1))
+    is_copied = not any(isinstance(block, Heading) for block in blocks)
     plain_lines = {}
     for number, line in enumerate(lines, 1):
-        if "*" in line and number not in code_lines and (plain_line := _remove_additions(line, answers)) != line:
+        plain_line = _remove_copied_names(line) if is_copied else _remove_additions(line, answers)
+        if number not in code_lines and plain_line != line:
             plain_lines[number] = plain_line
     return plain_lines
+
+
+def _remove_copied_names(line: str) -> str:
+    """Text that was copied from the web page has lost the marks around a name."""
+    return "".join(find_slug_after_name(piece) or piece for piece in _AROUND_COPIED_NAME.split(line))
 
 
 def _iter_answers(blocks: Sequence[Block]) -> Iterator[str]:
@@ -45,6 +54,9 @@ def _iter_answers(blocks: Sequence[Block]) -> Iterator[str]:
 
 
 def _remove_additions(line: str, answers: Collection[str]) -> str:
+    if "*" not in line:
+        return line
+
     def remove(match: re.Match[str]) -> str:
         if match["slug"]:
             return escape(match["slug"])

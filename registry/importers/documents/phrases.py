@@ -12,7 +12,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.monitoring import Channel
 from registry.design.record.parties import PartyRole
 from registry.design.record.policy import LimitAction
-from registry.exporting.markdown.cells import QUALIFIER
+from registry.exporting.markdown.cells import QUALIFIER, SHORT_NAME
 from registry.support.names import derive_slug
 
 from ..coercion import to_kebab_case
@@ -87,11 +87,16 @@ def parse_name(text: str | None, *, is_system: bool = False) -> str | None:
         return None
     if is_slug(text):
         return text
-    name, _, remark = text.partition(" (")
-    if remark == f"{to_kebab_case(name)})":
-        # An export that was copied as plain text says the same thing twice: `Web Shop (web-shop)`.
-        return remark[:-1]
-    return to_kebab_case(text) or (is_system and derive_slug(text)) or None
+    return find_slug_after_name(text) or to_kebab_case(text) or (is_system and derive_slug(text)) or None
+
+
+def find_slug_after_name(text: str) -> str | None:
+    """Read what a copied export has: `Web Shop (web-shop)`, or `Billing Engine (short name payments)`."""
+    name, _, remark = text.rpartition(" (")
+    slug = remark.removeprefix(SHORT_NAME).removesuffix(")")
+    if not name or not remark.endswith(")") or not is_slug(slug):
+        return None
+    return slug if remark.startswith(SHORT_NAME) or slug in (derive_slug(name), to_kebab_case(name)) else None
 
 
 parse_system = functools.partial(parse_name, is_system=True)

@@ -3,8 +3,8 @@
 import re
 from collections.abc import Sequence
 
-from registry.design.record.monitoring import Metric
 from registry.design.record.base import is_slug
+from registry.design.record.monitoring import Metric
 
 from .blocks import Block, Heading, Pair, Table, strip_markdown, to_plain_text
 from .markdown import MarkdownReader

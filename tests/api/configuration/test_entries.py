@@ -197,8 +197,8 @@ def test_an_architect_adds_a_system_but_changes_none(catalog, ann, client_for):
     ("entry", "detail"),
     [
         ("teams/payments", "The team Payments is in use by systems: Payment Service."),
-        ("systems/order-service", "The system Order Service is in use by integrations: orders-to-payments."),
-        ("environments/production", "The environment Production is in use by releases of: orders-to-payments."),
+        ("systems/order-service", "The system Order Service is in use by integrations: Orders to payments."),
+        ("environments/production", "The environment Production is in use by releases of: Orders to payments."),
     ],
 )
 def test_what_is_in_use_is_not_deleted(approved, admin, entry, detail):

@@ -147,7 +147,7 @@ def test_a_draft_keeps_the_environment_that_it_names(qa, ann, ada, document):
 
 @pytest.mark.long("authoring")
 def test_the_only_platform_team_stays(review, ada):
-    assert_blocked("teams", "platform", ada, "platform: the review mode", "its members: orders-to-payments")
+    assert_blocked("teams", "platform", ada, "platform: the review mode", "its members: Orders to payments")
 
 
 @pytest.mark.long("authoring")
@@ -164,7 +164,7 @@ def test_a_team_stays_while_a_rule_needs_its_members(catalog, ada, mallory, ivy,
 def test_someone_who_has_to_sign_in_another_role_does_not_replace_a_team(review, ada, zoe, username):
     member = models.Person.objects.get(username=username)
     entries.save_team(slug="cloud", name="Cloud", is_platform=True, members=[member], by=ada)
-    assert_blocked("teams", "platform", ada, "its members: orders-to-payments")
+    assert_blocked("teams", "platform", ada, "its members: Orders to payments")
 
 
 @pytest.mark.long("authoring")

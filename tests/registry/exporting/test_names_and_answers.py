@@ -73,7 +73,7 @@ def read_as_a_person(format_name, text):
 def test_no_slug_stands_without_its_name(format_name, names):
     text = read_as_a_person(format_name, export(format_name, documents.parse(DOCUMENT), names))
     for slug, name in zip(SYSTEMS + TEAMS + ENVIRONMENTS, names, strict=True):
-        assert text.count(f"{name} ({slug})") == str(DOCUMENT).count(slug)
+        assert text.count(f"{name} (short name {slug})") == str(DOCUMENT).count(slug)
     if names == PLAIN_NAMES:
         assert text.count("zq-") == str(DOCUMENT).count("zq-")
 
@@ -97,6 +97,24 @@ def test_a_web_page_with_names_imports_with_the_same_values(names):
     document = read_folder(Folder.from_upload(page.encode(), "a.html"), "markdown").document
     assert remark in [note.get("text") for note in document.pop("notes")]
     assert document == DOCUMENT
+
+
+@pytest.mark.parametrize("names", [PLAIN_NAMES, ("Zq A", "Zq B", "Zq C", "Zq D", "Zq E")])
+def test_a_web_page_that_is_pasted_as_plain_text_imports_as_if_it_had_no_names(names):
+    def paste(page):
+        body = BeautifulSoup(page, "lxml").main
+        assert body
+        for element in body.select("svg, nav"):
+            element.decompose()
+        for row in body.select("tr"):
+            row.replace_with("\t".join(cell.get_text() for cell in row.select("th, td")))
+        document = read(re.sub(r"\n\n+(?=.*\t)", "\n", body.get_text()), "a.txt").document
+        return {section: content for section, content in document.items() if section != "notes"}
+
+    record = documents.parse(DOCUMENT)
+    expected = paste(export("html", record, SYSTEMS + TEAMS + ENVIRONMENTS))
+    assert expected["parties"] == DOCUMENT["parties"]
+    assert paste(export("html", record, names)) == expected
 
 
 def test_an_answer_stands_beside_its_label():

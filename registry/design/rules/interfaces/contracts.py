@@ -134,7 +134,8 @@ def check_same_system_twice(scope: Scope[Part]) -> MergedResults:
     assert isinstance(sides, Contract | Pact)
     if sides.consumer is not None and sides.consumer == sides.provider:
         code = "pact-one-side" if isinstance(sides, Pact) else "same-system-twice"
-        yield code, "provider", f"{sides.consumer} is both consumer and provider.", "Name the other system."
+        message = f"{scope.name_system(sides.consumer)} is both consumer and provider."
+        yield code, "provider", message, "Name the other system."
 
 
 @merged_rule(
@@ -337,7 +338,7 @@ def check_settings_undistinguished(scope: Scope[Contract]) -> RuleResults:
     environments = [base_url.environment for base_url in scope.part.base_urls if base_url.environment]
     is_important = (scope.contract.criticality or scope.record.overview.criticality) in ("critical", "high")
     if scope.requires_details and is_important and len(environments) > 1 and not scope.part.policy.environments:
-        message = f"{join_words(environments)} have the same limits and timeouts."
+        message = f"{join_words(map(scope.name_environment, environments))} have the same limits and timeouts."
         yield "policy.environments", message, "State the differences, or ignore this if there are none."
 
 
