@@ -3,7 +3,7 @@
 from django.urls import path, register_converter
 
 from api import about, audit, converters, directions, me, openapi, problems, search
-from api.authoring import attachments, findings, records, schemas, signatures
+from api.authoring import attachments, due_dates, findings, records, schemas, signatures
 from api.catalog import topics
 from api.change_sets import change_sets
 from api.configuration import entries, files, personal_tokens
@@ -40,7 +40,7 @@ from api.releases import (
     versions,
     xds,
 )
-from api.review import threads, verification
+from api.review import readers, threads, verification
 
 register_converter(converters.SlugConverter, "name")
 register_converter(converters.VersionConverter, "version")
@@ -91,6 +91,10 @@ urlpatterns = [
     ),
     path(f"{INTEGRATION}/reviews", records.ReviewList.as_view(), name="api-reviews"),
     path(f"{REVISION}/signature/withdraw", signatures.Withdraw.as_view(), name="api-signature-withdraw"),
+    path(f"{REVISION}/due-date", due_dates.ReviewDueDate.as_view(), name="api-due-date"),
+    path(f"{REVISION}/readers", readers.ReaderList.as_view(), name="api-readers"),
+    path(f"{REVISION}/readers/<text:username>", readers.OneReader.as_view(), name="api-reader"),
+    path(f"{REVISION}/looks-good", readers.Agreement.as_view(), name="api-looks-good"),
     path(f"{REVISION}/threads", threads.ThreadList.as_view(), name="api-threads"),
     path(f"{INTEGRATION}/threads/<int:key>/comments", threads.Reply.as_view(), name="api-thread-comments"),
     path(f"{INTEGRATION}/threads/<int:key>/resolve", threads.Resolve.as_view(), name="api-thread-resolve"),

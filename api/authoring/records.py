@@ -262,6 +262,8 @@ class RevisionSubmit(Endpoint):
             author_name=body.author,
             dispute=body.dispute,
             same_meaning=body.same_meaning,
+            due_on=body.due_on,
+            reader_names=body.readers,
         )
         return build_json_response(
             serialize_review(review), status=201, headers={"Location": f"{build_integration_url(slug)}/reviews"}

@@ -241,6 +241,10 @@ class Submission(Shape):
     """Why the change breaks no consumer, against the verdict. Reviewers sign it, and the major version stays."""
     same_meaning: bool = False
     """The author's claim that new words mean the same. If only words change, one approver is then enough."""
+    due_on: Text = Field(default="", examples=["2030-03-15"])
+    """The last day for the signatures, in UTC. Default: in seven days."""
+    readers: list[Text] = Field(default=[], max_length=20, examples=[["ben"]])
+    """The usernames of colleagues who are asked to read it. That is no signature, and blocks nothing."""
 
 
 class Restoration(Shape):

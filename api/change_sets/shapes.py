@@ -53,6 +53,8 @@ class ChangeSetSubmission(ChangeSetRecords):
     """The `state` of the preview that you have read."""
     justifications: dict[str, Text] = {}
     """One justification for the new warnings of each rule, by its code."""
+    due_on: Text = Field(default="", examples=["2030-03-15"])
+    """The last day for the signatures, in UTC. Default: in seven days."""
 
 
 class ChangeSetWithdrawal(ChangeSetRecords):

@@ -55,6 +55,11 @@
     read_me: Get who you are and what waits for you
     list_reviews: List reviews and their signatures
     withdraw_signature: Withdraw your signature
+    change_due_date: Change the due date of a review
+    list_readers: List who was asked to read a version
+    ask_readers: Ask colleagues to read a version
+    remove_reader: End a request to read
+    say_looks_good: Say that a version looks good
     list_threads: List the comments on a version
     open_thread: Comment on a version
     reply_in_thread: Reply in a thread

@@ -29,6 +29,7 @@ PATH_HELP = {
     "topics/{topic}": "The name of the topic or queue.",
     "events/{event}": "The event type.",
     "people/{username}": "The username of the person or machine account.",
+    "readers/{username}": "The username of the reader.",
     "verify/{digest}": "The content hash of a version, or the hash or ETag of a release, without quotes.",
     "attachments/{digest}": "The SHA-256 of the attachment, as in its record.",
     "descriptions/{name}": "The `name` of the API description.",

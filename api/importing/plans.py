@@ -1,6 +1,6 @@
 """Design records and configuration that are kept in files: check and compare them, and apply them."""
 
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Annotated, Any, Literal
 
 from pydantic import Base64Bytes, Field
@@ -80,6 +80,10 @@ class RecordFilesToApply(RecordFiles):
     """What changed and why, for the reviewers. Required to submit."""
     dispute: Text = ""
     """Why the changes break no consumer, against their verdicts. Reviewers sign it, and the major versions stay."""
+    due_on: Text = Field(default="", examples=["2030-03-15"])
+    """The last day for the signatures, in UTC. Default: in seven days."""
+    readers: list[Text] = Field(default=[], max_length=20, examples=[["ben"]])
+    """The usernames of colleagues who are asked to read what is submitted. That is no signature, and blocks nothing."""
     states: dict[str, str] = {}
     """The `state` of each path in an earlier plan. If one has changed, nothing is saved."""
     configuration_state: str = ""
@@ -269,8 +273,9 @@ def _build_folder(body: RecordFiles, request: Request) -> folders.Folder:
         body.change_set,
         pins.get_pinned_release(request),
         same_meaning=body.same_meaning,
-        dispute=body.dispute if isinstance(body, RecordFilesToApply) else "",
     )
+    if isinstance(body, RecordFilesToApply):
+        records = replace(records, dispute=body.dispute, due_on=body.due_on, reader_names=tuple(body.readers))
     return folders.Folder(body.configuration, body.prune, records)
 
 

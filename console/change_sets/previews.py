@@ -44,6 +44,7 @@ _LIKE_SECONDS = re.compile(r"(?!0$)[0-9]{1,2}(?:[.,][0-9]{1,2})?")
 class PreviewForm(ActionForm):
     title = TextField()
     reason = TextField()
+    due_on = TextField()
     state = TextField()
     """Identifies the preview that the page showed."""
     column = TextField()
@@ -182,6 +183,7 @@ def _submit(request: PageRequest, change_set: ChangeSet, state: str, identity: I
         state=state,
         justifications=change_set.recipe["justifications"],
         left_out=set(change_set.recipe["unticked"]),
+        due_on=change_set.recipe.get("due_on", ""),
         password=PreviewForm.read(request)["password"],
         identity=identity,
         by=get_user(request),
@@ -235,6 +237,7 @@ def _save_form(request: PageRequest, change_set: ChangeSet) -> dict[previews.Cel
         change_set,
         title=typed["title"],
         reason=typed["reason"],
+        due_on=typed["due_on"],
         justifications=PreviewForm(request.POST).collect_prefixed("why-"),
         unticked=sorted(unticked),
         decided=[row.entry.decision_key for row in rows if row.entry.doubts and row.entry.pk not in unticked],
@@ -320,6 +323,7 @@ def render_preview(request: PageRequest, change_set: ChangeSet, refusal: DomainE
     rows = _build_rows(request, change_set)
     ready = [row.entry for row in rows if row.entry.preview and not row.entry.obstacle]
     typed: dict[str, Any] = {"title": change_set.title, "reason": change_set.reason}
+    typed["due_on"] = change_set.recipe.get("due_on", "")
     justifications = change_set.recipe.get("justifications", {})
     if request.method == "POST":
         typed = PreviewForm.read(request)

@@ -17,6 +17,7 @@ from console.exporting import exports
 from console.forms.action_forms import ActionForm, TextField
 from console.integration import subject
 from console.requests import PageRequest
+from console.review.readers import Reading
 from registry.access import scoping
 from registry.authoring import revisions
 from registry.document.block_form import BlockForm
@@ -87,6 +88,7 @@ def _build_context(view: VersionView, integration: Integration) -> dict[str, Any
         "version": version,
         "revision": version.revision,
         "export_groups": exports.list_groups(version.revision) if "export" in request.GET else (),
+        "reading": Reading(integration, version.revision, get_user(request), version.content_hash),
         "newest_state": presence.describe_state(integration),
         "past": integration.revisions.select_related("created_by").defer("document").order_by("number"),
     }

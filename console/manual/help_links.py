@@ -32,6 +32,7 @@ ROUTES_BY_PAGE = {
     "design/change-sets.md#change-your-api-for-all-its-consumers": ("/systems/*/apis/",),
     "release/sign.md#submit-a-draft": (f"{INTEGRATION}/submit/",),
     "release/sign.md#review-and-sign": (f"{INTEGRATION}/review/",),
+    "release/sign.md#ask-colleagues-to-read": (f"{INTEGRATION}/readers/",),
     "release/sign.md#comment": (f"{INTEGRATION}/comments/", f"{INTEGRATION}/threads/", f"{INTEGRATION}/proposals/"),
     "release/who-signs.md": ("/approval-rules/",),
     "release/who-signs.md#house-rules": ("/rules/",),

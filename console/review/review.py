@@ -27,6 +27,7 @@ from console.monitoring.charts import call_durations
 from console.requests import PageRequest, View
 from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round
+from console.review.readers import Reading
 from registry.access import permissions, withholding
 from registry.access.permissions import RoleOffer
 from registry.access.signers import Candidates, Signers, choose_signers, load_candidates
@@ -207,9 +208,12 @@ def _render_review_page(
     if request.method == "GET" and is_newest:
         with withholding.read_originals(are_shown=False):
             reviews.note_visit(selected_round, by=by)
+    shows_readers = selected_round.state in (Review.State.OPEN, Review.State.APPROVED)
     context = subject.build_head_context(integration, by=by, tab="changes") | {
         "review": selected_round,
         "rounds": rounds,
+        "reading": Reading(integration, selected_round.revision, by) if shows_readers else None,
+        "may_change_due_date": selected_round.is_open and permissions.may_revise(by, selected_round),
         "may_mark": selected_round.is_open and is_newest,
         "viewed": viewed.get_sections(selected_round, by=by),
         "base": base,

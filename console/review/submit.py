@@ -40,7 +40,7 @@ from registry.models import (
     Role,
 )
 from registry.releases.forecasts import forecast_approval
-from registry.review import real_calls, reviews, submitting
+from registry.review import due_dates, real_calls, reviews, submitting
 from registry.review.obstacles import list_obstacles
 from registry.review.traffic import load_traffic
 from registry.signing import coverage, requirements
@@ -52,6 +52,7 @@ class SubmissionForm(EtagForm):
     justification = TextField()
     dispute = TextField()
     same_meaning = FlagField()
+    due_on = TextField()
     meaning = TextField()
     """The statement that the page asked the author to sign. It has nothing to do with `same_meaning`."""
     password = TextField(default=None)
@@ -93,6 +94,7 @@ def _handle(request: PageRequest, slug: str, *, signs: bool) -> HttpResponse:
             justification=typed["justification"],
             dispute=typed["dispute"],
             same_meaning=typed["same_meaning"],
+            due_on=typed["due_on"],
         )
     except Invalid as invalid:
         notice = "Not submitted. Missing information is marked below."
@@ -184,6 +186,9 @@ def _render_submit_page(
     if may_claim:
         requirement = requirements.decide_requirement(base, draft, author)
     preview = Review(integration=integration, document=draft.document, requirement=requirement, submitted_by=author)
+    first_field = "change_note" if problems else ""
+    if "due_on" in by_path:
+        first_field = "due_on"
     context = {
         "integration": integration,
         "revision": draft,
@@ -201,11 +206,11 @@ def _render_submit_page(
         "full_reason": decision.full_reason,
         # The claim is about the words that the author saw.
         "same_meaning": typed["same_meaning"] and typed["etag"] == draft.etag,
+        "due_on": typed["due_on"] or due_dates.suggest(),
+        "due_problem": by_path.get("due_on"),
         "note_problem": by_path.get("change_note"),
         # The page scrolls to the first missing answer.
-        "first_missing": next(
-            (question.finding.key for question in questions if question.problem), "change_note" if problems else ""
-        ),
+        "first_missing": next((question.finding.key for question in questions if question.problem), first_field),
         "notice": notice,
         **_build_signers_context(preview, draft),
         "requirement": requirement,

@@ -76,6 +76,7 @@ def take_up(draft_aside: DraftAside, *, by: Person, seen_version: str, sides: Ma
     Thread.objects.filter(revision=old_draft).update(revision=draft)
     PendingComment.objects.filter(revision=old_draft).update(revision=draft)
     Visit.objects.filter(revision=old_draft).update(revision=draft)
+    old_draft.readers.update(revision=draft)
     draft_notices.close(draft_aside)
     draft_aside.delete()
     details = {

@@ -19,7 +19,7 @@ from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.models import ChangeSet, ChangeSetEntry, ChangeSetRun, Person, Role, filter_by_permission
 from registry.notifications import change_set_notices
-from registry.review import reviews
+from registry.review import due_dates, reviews
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from registry.support.validation import Validator, clean_line
 
@@ -82,6 +82,7 @@ def describe(
     justifications: Mapping[str, str],
     unticked: list[int],
     decided: list[str],
+    due_on: str = "",
     by: Person,
 ) -> None:
     """Save the preview's title, reason, justifications and selection. `decided` names ticked records with doubts."""
@@ -91,6 +92,7 @@ def describe(
     change_set.reason = validator.clean_text("reason", reason, max_length=MAX_REASON_LENGTH, required=False)
     change_set.recipe |= {"justifications": _clean_justifications(justifications, validator)}
     change_set.recipe |= {"unticked": unticked, "decided": decided}
+    change_set.recipe["due_on"] = validator.clean_line("due_on", due_on, required=False)
     validator.raise_if_invalid()
     change_set.save(update_fields=("title", "reason", "recipe"))
 
@@ -147,6 +149,7 @@ def submit(
     state: str,
     justifications: Mapping[str, str],
     left_out: Collection[int] = (),
+    due_on: str = "",
     password: str | None = None,
     identity: Identity | None = None,
     by: Person,
@@ -167,6 +170,7 @@ def submit(
         if not shared_reasons.get(code):
             validator.add_error(code, "needs a justification", messages[0])
     validator.raise_if_invalid()
+    due_dates.choose(due_on, timezone.now())
     proof = None
     if password is not None or identity:
         version = entries[0].integration.in_force or entries[0].integration.current
@@ -183,6 +187,8 @@ def submit(
         for warning in entry.preview["warnings"]:
             reasons[warning["key"]] = warning["reason"] or shared_reasons.get(warning["code"], "")
         arguments[entry.pk] = {"seen": entry.preview, "note": note, "justifications": reasons, "proof": proof}
+        if due_on:
+            arguments[entry.pk]["due_on"] = due_on
     with transaction.atomic():
         _lock(change_set, by)
         change_set.author = machines.choose_author(None, by=by)

@@ -196,6 +196,7 @@ def open_review(
     note: str,
     justifications: dict[str, str],
     proof: dict[str, Any] | None,
+    due_on: str = "",
 ) -> None:
     """With a `proof`, also sign as the author, unless the preview said that the record has files."""
     review = submitting.submit(
@@ -204,6 +205,7 @@ def open_review(
         if_match=draft.etag,
         change_note=note,
         justifications=justifications,
+        due_on=due_on,
         asks_signers=False,
     )
     grouping.attach(entry, review)

@@ -8,6 +8,7 @@ from registry.design.record import DesignRecord
 from registry.exporting import CannotExport, Exporter, File
 from registry.exporting.printing.blocks import Block
 from registry.models import Version
+from registry.review import readers
 from registry.support.errors import Conflict
 lazy from registry.document.printing.chapters import write_chapters
 
@@ -23,7 +24,8 @@ class Download:
 def build_download(version: Version, exporter: Exporter, contract: str = "") -> Download | None:
     """Write a file. Return None if the version has no content for it."""
     file = File(exporter, contract if exporter.protocol else "")
-    cover = replace(build_cover(version.revision, version.review), write_chapters=_write_chapters)
+    names = readers.list_agreeing_names(readers.list_statuses(version.revision, version.content_hash))
+    cover = replace(build_cover(version.revision, version.review), readers=names, write_chapters=_write_chapters)
     try:
         content = file.write(version.record, cover)
     except CannotExport as error:

@@ -50,6 +50,9 @@ class PlanRequest:
     """The author's claim that new words mean what the old ones did."""
     dispute: str = ""
     """Why a change that isn't judged harmless breaks no consumer."""
+    due_on: str = ""
+    reader_names: tuple[str, ...] = ()
+    """Who is asked to read each record that is submitted."""
 
 
 @dataclass(slots=True)

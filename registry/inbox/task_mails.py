@@ -59,6 +59,11 @@ WORDING = {
         "This change needs a second person, because {text}",
         "Open the page to approve or decline the request.",
     ),
+    TaskKind.READ: (
+        "To read: {title} {detail}",
+        "{text} You don't have to sign it.",
+        "Open the page, and answer with comments or “Looks good”.",
+    ),
     TaskKind.REVISE: (
         "Changes requested: {title} {detail}",
         "A reviewer has asked for changes to your draft.",

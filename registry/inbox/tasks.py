@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.phrases import format_count
-from registry.inbox import change_set_tasks, comment_tasks, problem_rows, upkeep_tasks
+from registry.inbox import change_set_tasks, comment_tasks, problem_rows, reading_tasks, upkeep_tasks
 from registry.inbox.action_rows import DISCUSSION, DUE, LATE, ActionRow, Task, get_page
 from registry.inbox.pending_rows import MAX_ROWS, list_name_fields, load_only, load_waiting
 from registry.models import DeadLetterSource, Integration, Override, Person, RedriveJob, Review
@@ -79,6 +79,8 @@ def list_tasks(
     tasks += upkeep_tasks.build(by, granted, present)
     tasks += _build_revision_tasks(by, drafts)
     tasks += comment_tasks.build_tasks(by, granted, waiting["own_waits"].comments, waiting["to_answer"])
+    if present.has_read_requests:
+        tasks += reading_tasks.build_tasks(by)
     tasks.sort(key=lambda task: (task.urgency, task.moment is None, task.moment))
     return tasks
 

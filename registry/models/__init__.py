@@ -76,6 +76,7 @@ from .releases.schedules import ScheduledRelease
 from .reorganising import Handover, Reorganisation
 from .review.approval import ApprovalRule, Delegation
 from .review.obstacles import ReviewCheck
+from .review.readers import LooksGood, Reader
 from .review.reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES, TEAM_ROLES, Review, Role, SignOff
 from .review.threads import Comment, CommentVersion, PendingComment, Thread, ViewedSection, Visit
 from .review.versions import Version, find_version, to_version

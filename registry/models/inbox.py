@@ -19,6 +19,7 @@ from .releases.releases import Release
 from .releases.schedules import ScheduledRelease
 from .reorganising import Reorganisation
 from .review.obstacles import ReviewCheck
+from .review.readers import Reader
 from .review.reviews import Review, SignOff
 from .review.threads import Thread, Visit
 from .set_up import Organisation, ReviewMode
@@ -52,6 +53,7 @@ def check_presence(person: Person) -> Any:
         has_threads=Q(Exists(open_threads.filter(Q(opened_by=person) | Q(revision__created_by=person))))
         | Q(Exists(on_own_drafts)),
         has_blocking_threads=Exists(Thread.objects.blocking()),
+        has_read_requests=Exists(Reader.objects.filter(person=person)),
         has_promotions=Exists(PendingPromotion.objects.all()),
         has_stuck_reviews=Exists(ReviewCheck.objects.exclude(obstacle="")),
         has_reorganisations=Exists(Reorganisation.objects.filter(state=Reorganisation.State.WAITING)),
@@ -71,7 +73,7 @@ def check_presence(person: Person) -> Any:
     flags = ("has_threads", "has_visits", "has_notices", "has_queues", "has_due_reviews", "has_integrations")
     upkeep = ("has_promotions", "has_stuck_reviews", "has_reorganisations", "has_roll_backs", "has_change_sets")
     others = ("has_blocking_threads", "may_have_unsigned", "lacks_destinations", "has_unread", "is_alone")
-    return row.values_list(*flags, *upkeep, *others, "set_up_name", named=True).get()
+    return row.values_list(*flags, *upkeep, *others, "has_read_requests", "set_up_name", named=True).get()
 
 
 def _select_roll_backs(person: Person) -> QuerySet[Release]:

@@ -9,6 +9,7 @@ from django.db.models import QuerySet
 
 from registry.access.permissions import (
     may_change,
+    may_comment,
     may_decide_reorganisations,
     may_edit,
     may_end_override,
@@ -97,6 +98,8 @@ CHANGES_REQUESTED = NoticeKind("review.changes_requested", may_read, STEP, 18, a
 REVIEW_WITHDRAWN = NoticeKind("review.withdrawn", may_read, STEP, CAN_WAIT, leads_to_change_set=True)
 REVIEW_RESTARTED = NoticeKind("review.restarted", may_read, STEP, CAN_WAIT)
 SIGNATURE_WITHDRAWN = NoticeKind("review.signature_withdrawn", may_read, NEWS, CAN_WAIT)
+DUE_DATE_CHANGED = NoticeKind("review.due_date_changed", may_read, NEWS, CAN_WAIT)
+READER_AGREED = NoticeKind("reader.agreed", may_read, NEWS, CAN_WAIT)
 REVIEW_REWORDED = NoticeKind("review.reworded", may_read, NEWS)
 REVIEW_NEW_ADDRESS = NoticeKind("review.new_address", may_read, NEWS)
 REVISION_APPROVED = NoticeKind("revision.approved", may_read, STEP, CAN_WAIT, leads_to_change_set=True)
@@ -186,6 +189,7 @@ TASK_RETURNED_PARTY = _describe_task(TaskKind.RETURNED_PARTY, may_change)
 TASK_REORGANISE = _describe_task(TaskKind.REORGANISE, may_decide_reorganisations)
 TASK_REVISE = _describe_task(TaskKind.REVISE, may_change)
 TASK_REPLY = _describe_task(TaskKind.REPLY, may_change)
+TASK_READ = _describe_task(TaskKind.READ, may_comment)
 MORE_TASKS = _describe_task("more", may_change)
 
 BY_NAME = {kind.name: kind for kind in list(globals().values()) if isinstance(kind, NoticeKind)}

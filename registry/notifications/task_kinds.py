@@ -22,3 +22,4 @@ class TaskKind(StrEnum):
     UNSIGNED = auto()
     REVISE = auto()
     REPLY = auto()
+    READ = auto()

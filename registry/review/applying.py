@@ -102,6 +102,8 @@ def _submit(step: record_plans.Step, request: record_plans.PlanRequest, change_n
             author_name=request.author,
             dispute=request.dispute,
             same_meaning=request.same_meaning,
+            due_on=request.due_on,
+            reader_names=request.reader_names,
             asks_signers=not request.change_set,
         )
     except Invalid as error:

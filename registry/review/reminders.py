@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 
 from django.conf import settings
 from django.db import transaction
-from django.db.models import Q, QuerySet
+from django.db.models import Max, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
@@ -81,7 +81,8 @@ def remind_now(review: Review, *, by: Person) -> list[Person]:
     review_waits = waits.find_waits(review)
     if not list_remindable(review_waits, by):
         raise Conflict("There is nobody else to remind.", "Open the review to see what it needs.")
-    review.nudges.create(kind=Nudge.Kind.MANUAL, turn=review.nudges.count() + 1, at=timezone.now())
+    last_turn = review.nudges.filter(kind=Nudge.Kind.MANUAL).aggregate(last=Max("turn", default=0))["last"]
+    review.nudges.create(kind=Nudge.Kind.MANUAL, turn=last_turn + 1, at=timezone.now())
     return _send_reminders(review, review_waits, by=by)
 
 

@@ -35,7 +35,7 @@ from registry.notifications import draft_notices, lead_notices, review_notices
 from registry.releases import checked_versions, effective_results, promotions
 from registry.releases.forecasts import Forecast, forecast_approval
 from registry.releases.plans.plan import StalePlan
-from registry.review import deprecations, grouping, pending, submitting, threads, traffic
+from registry.review import deprecations, due_dates, grouping, pending, submitting, threads, traffic
 from registry.signing import obstacles, requirements
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
@@ -198,6 +198,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
             change_note=f"{locked_review.change_note}\n\n{reason}."[:2_000],
             justifications=locked_review.justifications,
             dispute=locked_review.dispute if is_same_verdict else "",
+            due_on=due_dates.find_kept_day(locked_review),
         )
     except Invalid:
         review_notices.notify_review_withdrawn(locked_review, asked)
@@ -248,7 +249,7 @@ def _start_round(
         version=revision.version,
         requirement=requirement | {"restarted": {"by": by.name, "reason": reason}},
         submitted_at=revision.updated_at,
-        due_at=revision.updated_at + submitting.REVIEW_TIME,
+        due_at=due_dates.choose(due_dates.find_kept_day(old_round), revision.updated_at),
     )
     grouping.follow(new_round)
     event_data["before"]["requirement"], event_data["after"]["requirement"] = old_round.requirement, requirement

@@ -1,8 +1,7 @@
 """Submits drafts for review."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict
-from datetime import timedelta
 from typing import Any
 
 from django.db import transaction
@@ -17,11 +16,9 @@ from registry.design.diff import compare
 from registry.design.record.findings import Finding, Severity
 from registry.models import Person, Review, Revision, locks
 from registry.notifications import lead_notices, review_notices
-from registry.review import grouping, obstacles, pending
+from registry.review import due_dates, grouping, obstacles, pending, readers
 from registry.signing import requirements
 from registry.support.validation import Validator
-
-REVIEW_TIME = timedelta(days=7)
 
 
 @transaction.atomic
@@ -39,13 +36,15 @@ def submit(
     describes_observed_calls: bool = False,
     asks_signers: bool = True,
     same_meaning: bool = False,
+    due_on: str = "",
+    reader_names: Sequence[str] = (),
 ) -> Review:
     """Lock the draft and request signatures. Errors prevent this; each warning needs a justification, given by the
     finding's key. `justification` covers the others. A machine account submits for the user `author_name`, or for its
     owner. With `keeps_justifications`, a warning that gets none keeps that of the last review.
 
     `dispute` says why a change that isn't judged harmless breaks no consumer, and `same_meaning` that new words mean
-    what the old ones did. A change set asks the signers itself.
+    what the old ones did. A change set asks the signers itself. `due_on` is a day in ISO format.
     """
     permissions.require_writer(by, draft.integration)
     validator = Validator()
@@ -70,8 +69,9 @@ def submit(
         visible_findings, justifications or {}, justification, validator, is_required=is_required
     )
     validator.raise_if_invalid()
-    verdict = verdicts.judge_draft(integration.in_force, locked_draft)
     now = timezone.now()
+    due_at = due_dates.choose(due_on, now)
+    verdict = verdicts.judge_draft(integration.in_force, locked_draft)
     locked_draft.state = Revision.State.IN_REVIEW
     locked_draft.change_note = note
     locked_draft.updated_at = now
@@ -96,13 +96,16 @@ def submit(
         requirement=requirement,
         submitted_by=author,
         submitted_at=now,
-        due_at=now + REVIEW_TIME,
+        due_at=due_at,
     )
     pending.send(locked_draft, by=by)
     data = {"round": review.round, "content_hash": review.content_hash, "change_note": note, "justifications": reasons}
     data |= {"dispute": review.dispute} if review.dispute else {}
     data |= {"claims_same_meaning": True} if review.claims_same_meaning else {}
+    data |= {"due_on": str(due_at.date())} if due_on else {}
     events.record("revision.submitted", by=by, integration=integration, subject=format_subject(locked_draft), data=data)
+    if reader_names:
+        readers.ask(locked_draft, reader_names, by=by)
     if asks_signers:
         grouping.follow(review)
         review_notices.notify_review_opened(review, verdict, asks_author=author != by)

@@ -182,6 +182,11 @@ def require_review_editor(by: Person, review: Review) -> None:
         raise NotAllowed("Only the submitter or an architect can change a version under review.", "Propose a value.")
 
 
+def require_due_date_changer(by: Person, review: Review) -> None:
+    if not rights.may_revise(by, review):
+        raise NotAllowed("Only the submitter or an architect can change the due date.", "Ask the author.")
+
+
 def require_file_applier(by: Person) -> None:
     if not (rights.may_edit(by) or rights.may_manage_catalog(by)):
         raise NotAllowed("Only architects and administrators can apply files.", "Use a token of one of them.")

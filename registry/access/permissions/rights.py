@@ -25,6 +25,8 @@ from registry.models import (
     Team,
     Thread,
     Token,
+    filter_acting,
+    filter_by_permission,
 )
 from registry.models.monitoring.owners import load_owners
 
@@ -355,6 +357,16 @@ def may_comment(person: Person) -> bool:
     if has_permission(person, "write_record") or has_permission(person, "approve_revision"):
         return True
     return bool(person.is_active and _select_memberships(person).exists())
+
+
+def list_possible_readers(integration: Integration, *, by: Person) -> list[Person]:
+    """Return whom `by` can ask to read: the other people whom they see, and who may read the record and comment."""
+    is_member = Q(filter_acting(), pk__in=Membership.objects.values("person"))
+    comments = is_member | filter_by_permission("write_record") | filter_by_permission("approve_revision")
+    with scoping.lift_limits():
+        people = scoping.select_people_seen_by(by).filter(comments, is_machine=False).exclude(pk=by.pk)
+        by_name = people.order_by("first_name", "last_name", "username")
+        return [person for person in by_name if scoping.is_visible(integration, person)]
 
 
 def may_report_results(by: Person | System, integration: Integration) -> bool:

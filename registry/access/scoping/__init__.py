@@ -4,6 +4,6 @@
 """
 
 from .findings import redact, redact_stored
-from .people import select_people
+from .people import select_people, select_people_seen_by
 from .statements import Scope, admit, build_cache_key, get_restricted_user, is_visible, lift_limits
 from .tables import select_own_integrations, select_visible_ids

@@ -80,6 +80,8 @@ class Cover:
     author: str
     status: str
     reviewers: tuple[str, ...] = ()
+    readers: tuple[str, ...] = ()
+    """Those who said "Looks good" to this text. They have signed nothing."""
     history: tuple[HistoryRow, ...] = ()
     signatures: tuple[SignatureRow, ...] = ()
     slug: str = "integration"
@@ -124,7 +126,7 @@ def write_markdown(record: DesignRecord, cover: Cover) -> str:
 
 def _write_cover(record: DesignRecord, cover: Cover, answers: AnswerWriter) -> Iterator[str]:
     yield write_heading(1, "Integration Design Document")
-    yield write_lines(
+    lines = [
         ("Project", answers.fill("overview.project", record.overview.project)),
         ("Integration", cover.name),
         ("Version", cover.version),
@@ -132,7 +134,10 @@ def _write_cover(record: DesignRecord, cover: Cover, answers: AnswerWriter) -> I
         ("Author", cover.author),
         ("Status", cover.status),
         ("Reviewers", join_list(cover.reviewers)),
-    )
+    ]
+    if cover.readers:
+        lines.append(("Also read by", join_list(cover.readers)))
+    yield write_lines(*lines)
     yield write_heading(2, "Document History")
     rows = [(row.version, row.date, row.author, row.changes) for row in cover.history]
     yield write_table(("Version", "Date", "Author", "Changes"), rows)

@@ -76,6 +76,8 @@ def _write_approval(cover: Cover) -> Iterator[Block]:
     if cover.full_approval:
         yield build_paragraph(cover.full_approval.caption, is_caption=True)
         yield from _write_signatures(cover.full_approval.signatures)
+    if cover.readers:
+        yield build_paragraph(f"Also read by: {', '.join(cover.readers)}")
 
 
 def _write_signatures(signatures: Iterable[SignatureRow]) -> Iterator[Block]:

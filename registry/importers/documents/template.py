@@ -158,6 +158,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     "cover": {
         "project": ("overview", single_parser("project")),
         **dict.fromkeys(("integration", "version", "date", "author", "status", "reviewers"), ("", ignore_value)),
+        "also read by": ("", ignore_value),
     },
     "overview": {
         "integration name": ("", ignore_value),

@@ -24,7 +24,7 @@ UNLISTED = {
     "DraftEdit.revision CommentVersion.comment ChangeSetEntry.review ChangeSetStep.entry ReviewedCalls.review "
     "Description.revision ReferenceEntry.description PendingComment.thread SignOff.carried_from TrafficSnapshot.total "
     "SyntheticCheckHour.synthetic_check SyntheticCheckOutage.synthetic_check ProcessTotal.integration "
-    "FileDelivery.feed FileRun.feed FileExcuse.feed",
+    "FileDelivery.feed FileRun.feed FileExcuse.feed Reader.revision LooksGood.reader",
     "computed from the record": "IndexedParty.revision IndexedContract.revision IndexedTopic.revision "
     "IndexedSystem.revision IndexedEvent.revision "
     "IndexedFinding.revision SearchEntry.integration SurveyFinding.integration",

@@ -11,7 +11,7 @@ from registry.catalog import entries
 from registry.dead_letters.redrives import jobs
 from registry.models import ChangeSet, Environment, Integration, Reorganisation, Team
 from registry.releases import overrides, releases
-from registry.review import reviews, threads
+from registry.review import readers, reviews, threads
 from tests import background, letters, reporting, sample_data
 from tests.change_sets import steps
 from tests.change_sets.page_cells import list_cells
@@ -133,3 +133,7 @@ def revise(approved, ann, cora):
 
 def reply(approved, ann, cora):
     threads.open_thread(steps.edit(approved.slug, move_url, ann), path="", text="Why a new URL?", by=cora)
+
+
+def read(approved, ann, cora):
+    readers.ask(steps.edit(approved.slug, move_url, ann), ["cora"], by=ann)

@@ -66,6 +66,10 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
     for command in (push, apply):
         command.add_argument("--dispute", default="", metavar="REASON", help="why a breaking change breaks nobody")
         command.add_argument("-m", "--message", default="", help="the note for reviewers")
+        command.add_argument("--due", default="", metavar="DATE", help="the last day to sign; default: in 7 days")
+        command.add_argument(
+            "--reader", action="append", default=[], metavar="USERNAME", help="ask them to read it; can be repeated"
+        )
         command.add_argument("--secrets-to", type=Path, metavar="DIR", help="where new tokens and secrets are written")
     for command in (push, plan, apply):
         command.add_argument("--author", default="", metavar="USERNAME", help="for a machine account; else its owner")

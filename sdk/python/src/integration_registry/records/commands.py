@@ -98,6 +98,10 @@ def apply(api: Api, args: Namespace) -> int:
     configuration.prepare_secrets_folder(changes, args.secrets_to)
     if args.dispute:
         request["dispute"] = args.dispute
+    if args.due:
+        request["due_on"] = args.due
+    if args.reader:
+        request["readers"] = args.reader
     if not args.yes:
         _confirm()
     request |= {"change_note": args.message, "states": {step["path"]: step["state"] for step in steps}}
