@@ -28,6 +28,8 @@ def away(request: PageRequest) -> HttpResponse:
         else:
             until = f"{delegation.last_moment:%d %B %Y}"
             messages.success(request, f"{delegation.delegate.name} can sign for you until {until}.")
+            for limit in delegations.list_limits(delegation):
+                messages.warning(request, limit)
             return redirect("account")
     return account_page(request, {"away_form": form}, status=400)
 

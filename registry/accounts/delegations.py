@@ -5,15 +5,18 @@ from datetime import datetime, timedelta
 from django.db import transaction
 from django.utils import timezone
 
-from registry.access import permissions
+from registry.access import permissions, scoping, signers
 from registry.audit import events
+from registry.design.phrases import join_words
 from registry.design.record.findings import Problem
-from registry.models import Delegation, Person, locks
+from registry.models import Delegation, Person, Review, locks
 from registry.notifications import administration_notices
+from registry.signing import coverage
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from registry.support.validation import Validator
 
 MAX_DURATION = timedelta(days=92)
+MAX_CHECKED_REVIEWS = 20
 
 
 @transaction.atomic
@@ -85,6 +88,31 @@ def find_obstacle(delegation: Delegation) -> str:
     if not permissions.may_stand_in(delegate, holder):
         return f"{holder.name} no longer has a role that {delegate.name} may sign."
     return ""
+
+
+def list_limits(delegation: Delegation) -> list[str]:
+    """Say what the delegate won't be able to sign: some of the holder's roles, or reviews that wait for the holder."""
+    holder, delegate = delegation.holder, delegation.delegate
+    sentences = []
+    if roles := permissions.list_roles_not_passed_on(holder, delegate):
+        sentences.append(f"{delegate.name} can't sign for you as {join_words(roles, 'or')}.")
+    reviews = Review.objects.waiting_for(holder).defer(None)[:MAX_CHECKED_REVIEWS]
+    names = [f"{review.integration.name} {review.version}" for review in reviews if not _can_sign(delegation, review)]
+    if names:
+        sentences.append(f"{delegate.name} can't sign {join_words(names, 'or')} for you. Sign before you leave.")
+    return sentences
+
+
+def _can_sign(delegation: Delegation, review: Review) -> bool:
+    """Whether the delegate can sign the holder's role, and isn't needed for another one."""
+    delegate = delegation.delegate
+    with scoping.lift_limits():
+        offers = permissions.list_role_offers(delegate, review, at=delegation.starts_at)
+        offer = next(offer for offer in offers if offer.role == vars(review)["role"])
+        if not (offer.allowed and scoping.is_visible(review.integration, delegate)):
+            return False
+        seats = coverage.assess(review, signers.list_signers(review, review.minimums))
+        return not seats.find_roles_left_empty(delegate, offer)
 
 
 def announce_lapsed() -> None:

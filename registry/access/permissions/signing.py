@@ -1,6 +1,7 @@
 """Which roles of a review a user may sign, and the reason for each that they may not."""
 
 from dataclasses import dataclass, replace
+from datetime import datetime
 
 from django.db.models import Exists, Q, QuerySet
 from django.utils import timezone
@@ -111,27 +112,44 @@ def may_stand_in(delegate: Person, holder: Person) -> bool:
         return Person.objects.filter(_filter_deputies(holder), pk=delegate.pk).exists()
 
 
+def list_roles_not_passed_on(holder: Person, delegate: Person) -> list[str]:
+    """Name the holder's roles in which this delegate can't sign for them."""
+    delegates = Person.objects.filter(pk=delegate.pk)
+    with scoping.lift_limits():
+        return [
+            name
+            for name, (has_role, may_sign) in _filter_deputies_by_role(holder).items()
+            if delegates.filter(has_role).exclude(may_sign).exists()
+        ]
+
+
 def _filter_deputies(holder: Person) -> Q:
-    """Select the users who may sign at least one of this user's roles as a delegate, by the rules of `Eligibility`."""
-    memberships = Membership.objects.filter(person=holder)
-    teams = memberships.filter(is_lead=True).values("team")
-    leads_a_team = Exists(memberships.filter(is_lead=True))
-    condition = Q(pk__in=Membership.objects.filter(team__in=teams).values("person"))
-    condition |= leads_a_team & Q(pk__in=Membership.objects.filter(is_lead=True).values("person"))
-    for column in TEAM_ROLES.values():
-        has_role = Q(**{f"team__{column}": True})
-        condition |= Exists(memberships.filter(has_role)) & Q(
-            pk__in=Membership.objects.filter(has_role).values("person")
-        )
-    if has_permission(holder, "approve_revision"):
-        condition |= filter_by_permission("approve_revision")
+    """Select the users who may sign at least one of this user's roles as a delegate."""
+    condition = Q()
+    for has_role, may_sign in _filter_deputies_by_role(holder).values():
+        condition |= has_role & may_sign
     return condition & filter_acting() & Q(is_machine=False) & ~Q(pk=holder.pk)
 
 
-def list_role_offers(person: Person, review: Review) -> list[RoleOffer]:
-    """Return the roles of a review, each with whether the user may sign it now."""
+def _filter_deputies_by_role(holder: Person) -> dict[str, tuple[Q, Q]]:
+    """Return for each role whether the holder has it, and who may sign it for them, by the rules of `Eligibility`."""
+    memberships = Membership.objects.filter(person=holder)
+    led = memberships.filter(is_lead=True)
+    stand_ins = Membership.objects.filter(Q(team__in=led.values("team")) | Q(is_lead=True))
+    conditions = {"team lead": (Q(Exists(led)), Q(pk__in=stand_ins.values("person")))}
+    for role, column in TEAM_ROLES.items():
+        has_role = Q(**{f"team__{column}": True})
+        members = Membership.objects.filter(has_role).values("person")
+        conditions[role.label.lower()] = (Q(Exists(memberships.filter(has_role))), Q(pk__in=members))
+    if has_permission(holder, "approve_revision"):
+        conditions["approver"] = (Q(), filter_by_permission("approve_revision"))
+    return conditions
+
+
+def list_role_offers(person: Person, review: Review, *, at: datetime | None = None) -> list[RoleOffer]:
+    """Return the roles of a review, each with whether the user may sign it now, or with the delegations `at` then."""
     sign_offs = list(review.sign_offs.filter(voided_at=None).order_by("signed_at", "id"))
-    eligibility = Eligibility(_load_signer(person, review), review, sign_offs)
+    eligibility = Eligibility(_load_signer(person, review, at or timezone.now()), review, sign_offs)
     offers = {role: _add_carry(eligibility.offer(role), person, review) for role in review.minimums}
     if shared_teams := review.find_teams_on_both_sides():
         offers |= _join_sides(offers[Role.CONSUMER_LEAD], offers[Role.PROVIDER_LEAD], shared_teams)
@@ -150,10 +168,10 @@ def _join_sides(consumer: RoleOffer, provider: RoleOffer, shared_teams: set[str]
     }
 
 
-def _load_signer(person: Person, review: Review) -> Signer:
+def _load_signer(person: Person, review: Review, at: datetime) -> Signer:
     granted = get_permissions(person)
     is_approver = "approve_revision" in granted
-    usable = Delegation.objects.usable(timezone.now()).filter(delegate=person)
+    usable = Delegation.objects.usable(at).filter(delegate=person)
     delegations = list(usable.select_related("holder").order_by("starts_at", "id"))
     names = [person, *(delegation.holder for delegation in delegations)]
     return Signer(

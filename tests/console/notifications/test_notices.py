@@ -12,9 +12,9 @@ from model_bakery import baker
 from console.review.forms import ApprovalRuleForm
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
 from registry.notifications import webhooks
-from tests import background
+from tests import background, sample_data
 from tests.console import marks
-from tests.console.browsing import edit, markup
+from tests.console.browsing import edit, markup, text
 
 pytestmark = pytest.mark.quick
 
@@ -232,3 +232,20 @@ def test_delivery_is_viewed_and_resent(by_ada: Client, ada: Person) -> None:
 @pytest.mark.parametrize("url", ["/webhooks/new/", "/webhooks/1/", "/webhooks/deliveries/1/"])
 def test_webhooks_are_for_administrators(by_cora: Client, url: str) -> None:
     assert by_cora.get(url).status_code == 403
+
+
+@pytest.mark.parametrize("has_signed", [False, True])
+def test_delegating_to_the_other_sides_lead_warns_of_the_waiting_review(by_cora, review, sign, paul, has_signed):
+    if has_signed:
+        sign(review, "provider_lead")
+    page = by_cora.post("/account/away/", build_absence_form(paul), follow=True)
+    assert f"{paul.name} can't sign Orders to payments 0.1 for you. Sign before you leave." in text(page)
+
+
+@pytest.mark.parametrize("days_ahead", [0, 2])
+def test_delegating_only_warns_of_what_the_delegate_cannot_sign(by_cora, review, cora, mia, days_ahead):
+    cora.groups.add(sample_data.get_group("approvers"))
+    starts_on = {"away-starts_on": (timezone.now() + timedelta(days=days_ahead)).date().isoformat()}
+    page = by_cora.post("/account/away/", build_absence_form(mia, **starts_on), follow=True)
+    warnings = [str(message) for message in page.context["messages"] if message.level_tag == "warning"]
+    assert warnings == ["Mia Marsh can't sign for you as approver."]
