@@ -10,6 +10,8 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.accounts import people
 from registry.authoring import corrections, descriptions, revisions
+from registry.importers.base import ImportOptions
+from registry.importers.documents import design_document
 from registry.inbox import announcing
 from registry.inbox.tasks import load_tasks
 from registry.models import Event, LooksGood, Membership, Notice, Person, Reader, Team
@@ -253,3 +255,10 @@ def test_a_reader_who_lost_access_gets_neither_task_nor_mail(draft, ann, client_
     assert [mail for mail in deliver_mails() if erin.email in mail.to] == []
     for page in (sign_in(erin).get("/"), sign_in(erin).get("/?show=earlier"), client_for(erin).get("/api/v1/me")):
         assert draft.integration.name not in page.text
+
+
+@pytest.mark.long("review")
+def test_the_line_of_readers_is_no_part_of_an_imported_record(draft, ann, mia):
+    readers.ask(draft, ["mia"], by=ann)
+    agree(draft, mia)
+    assert "Mia Marsh" not in repr(design_document.read(export_markdown(ann), ImportOptions()))

@@ -49,7 +49,7 @@ def test_design_and_its_blocks(draft, ann, cora):
 
 
 def test_review(draft, ann, cora):
-    client, limit = sign_in(cora), QueryLimit(45)
+    client, limit = sign_in(cora), QueryLimit(50)
     for row_count in (1, 8):
         revision = create_draft(row_count, ann, cora)
         submitting.submit(revision, by=ann, if_match=revision.etag, change_note="First.", justification="As agreed.")

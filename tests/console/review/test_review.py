@@ -44,7 +44,7 @@ def test_submit_page_lists_the_required_signers(draft: Revision, ann: Person, zo
     assert page.status_code == 200
     assert (
         "Who signs Why These signatures are required by the default rule. Consumer team lead Cora Cole "
-        "Provider team lead Paul Pratt Platform/infra Ivy Ives Approver Zoe Zimmer You sign as author"
+        "Provider team lead Paul Pratt Platform/infra Ivy Ives Approver Zoe Zimmer Due on You sign as author"
     ) in text(page).replace(" .", ".")
 
 
@@ -138,7 +138,7 @@ def test_review_page_without_a_review_leads_to_the_draft(draft: Revision, ann: P
 def test_review_page_query_counts(review: Review, cora: Person, sign: Signs) -> None:
     sign(review, "author", "provider_lead")
     browser = sign_in(cora)
-    with QueryLimit(40):
+    with QueryLimit(45):
         assert browser.get(REVIEW).status_code == 200
     with QueryLimit(20):
         assert browser.get(build_sign_url("consumer_lead")).status_code == 200

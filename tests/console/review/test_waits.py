@@ -160,7 +160,7 @@ def test_the_first_screen_says_where_it_goes_live_and_that_it_is_late(review, an
     assert "It only goes live in Production when an approver promotes it." in page
     assert "Overdue" not in page
     Review.objects.update(due_at=timezone.now() - timedelta(days=1))
-    assert read_answer(ann).endswith("Overdue")
+    assert read_answer(ann).endswith("Overdue Change")
 
 
 @pytest.mark.long("review")
