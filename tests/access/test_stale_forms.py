@@ -109,7 +109,7 @@ def test_a_conflict_names_its_field_and_keeps_what_was_typed_in_the_others(urls,
     cora.memberships.all().delete()
 
     conflict = client.post(url, fields | {"name": "Tills"})
-    assert "someone has changed “Leads”." in text(conflict)
+    assert "someone has changed “Leads” and “Members”." in text(conflict)
     client.post(url, read_form(conflict))
 
     assert Team.objects.get(slug="checkout").name == "Tills"

@@ -5,11 +5,13 @@ import os
 import re
 import shlex
 import shutil
+from datetime import timedelta
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 import yaml
+from django.utils import timezone
 from integration_registry.__main__ import main
 
 from registry.accounts import tokens
@@ -497,3 +499,12 @@ def test_pull_follows_a_rename_and_keeps_the_comments_at_the_top(run, ann, sign)
     assert FILE.read_text().startswith(f'{heading}name: "Checkout"')
     edit('name: "', 'name: "Our ')
     assert "Rename this one in the console" in run("plan integrations")
+
+
+@pytest.mark.long("authoring")
+def test_apply_sets_the_due_date_and_asks_readers(run):
+    edit("connect_ms: 500", "connect_ms: 400")
+    due_on = timezone.now().date() + timedelta(days=2)
+    run(f"apply integrations --yes -m Faster --due {due_on} --reader cora --reader paul")
+    review = Review.objects.open().get()
+    assert (review.due_at.date(), review.revision.readers.count()) == (due_on, 2)
