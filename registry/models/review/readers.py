@@ -20,7 +20,7 @@ class ReaderQuerySet(models.QuerySet["Reader"]):
         returns = Review.objects.filter(
             state=Review.State.CHANGES_REQUESTED, ended_by=person, revision=revision, ended_at__gte=asked_at
         )
-        return self.annotate(has_replied=Exists(comments) | Exists(signatures) | Exists(returns))
+        return self.annotate(has_replied=Q(Exists(comments)) | Q(Exists(signatures)) | Q(Exists(returns)))
 
     def of_open_versions(self) -> ReaderQuerySet:
         open_versions = self.filter(revision__state__in=(Revision.State.DRAFT, Revision.State.IN_REVIEW))
