@@ -31,6 +31,7 @@ class Recipe(TypedDict, total=False):
     own_drafts: dict[str, str]
     # What the author has typed and chosen beside the values.
     justifications: dict[str, str]
+    due_on: str
     # The entries that are left out, and the decision keys of those that take part despite their doubts.
     unticked: list[int]
     decided: list[str]
