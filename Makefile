@@ -15,7 +15,7 @@ help: ## Say what there is
 	@echo "make check   lint, types, layers, templates, JavaScript, CSS, migrations, API description, test lanes"
 	@echo "make format  write Python, templates, JavaScript and CSS the way the checks want them"
 	@echo "make lock    requirements/*.in to hash-locked requirements/*.txt (needs uv)"
-	@echo "make assets  copy the console's third-party files anew from static/vendor/packages.json (needs npm)"
+	@echo "make assets  build the console's third-party files anew from server/browser_libraries (needs npm)"
 	@echo "make pictures  take the pictures of the README and the manual anew, from a fresh demo"
 
 run:

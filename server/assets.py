@@ -1,43 +1,56 @@
-"""Copies the third-party files of the console from their npm packages into static/vendor. Only this needs Node.js."""
+"""Builds static/vendor from the npm packages that server/browser_libraries locks. Only this needs Node.js."""
 
 import json
+import re
 import shutil
 import subprocess
-import tarfile
 import tempfile
 from pathlib import Path
-from typing import Any
 
 from server.places import PROJECT
 
+LIBRARIES = PROJECT / "server" / "browser_libraries"
 VENDOR = PROJECT / "static" / "vendor"
-MANIFEST = VENDOR / "packages.json"
-"""For each package: its version, the hash of its archive, its licence, and the files to copy."""
+COPIES = {
+    "uplot": ("dist/uPlot.iife.min.js", "dist/uPlot.min.css"),
+    "@mermaid-js/tiny": ("dist/mermaid.tiny.js",),
+    "@fontsource-variable/inter": ("files/inter-latin-wght-normal.woff2", "files/inter-latin-ext-wght-normal.woff2"),
+}
+"""The files of each package that browsers load as they are."""
+_PACKAGE_FOLDER = re.compile(r".*node_modules/(?:@[^/]+/)?[^/]+")
 
 
 def update() -> None:
-    """A package without a hash gets that of its download. To change a version, remove its hash."""
-    packages = json.loads(MANIFEST.read_text("utf-8"))
-    for name, package in packages.items():
-        with tempfile.TemporaryDirectory() as folder:
-            _copy_package(name, package, Path(folder))
-        print(f"{name} {package['version']}")
-    MANIFEST.write_text(json.dumps(packages, indent=2) + "\n", "utf-8")
+    with tempfile.TemporaryDirectory() as temporary_folder:
+        folder = Path(shutil.copytree(LIBRARIES, temporary_folder, dirs_exist_ok=True))
+        subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=folder, check=True)
+        shutil.rmtree(VENDOR)
+        for name, paths in COPIES.items():
+            _copy_files(folder / "node_modules" / name, paths)
+        for script in sorted(folder.glob("*.js")):
+            _bundle(script)
 
 
-def _copy_package(name: str, package: dict[str, Any], folder: Path) -> None:
-    command = ["npm", "pack", "--json", f"{name}@{package['version']}"]
-    [download] = json.loads(subprocess.run(command, cwd=folder, capture_output=True, check=True).stdout)
-    if package.setdefault("integrity", download["integrity"]) != download["integrity"]:
-        raise SystemExit(f"{name} {package['version']} doesn't have the hash in {MANIFEST.name}.")
-    target = VENDOR / name.rpartition("/")[2]
-    shutil.rmtree(target, ignore_errors=True)
-    target.mkdir()
-    with tarfile.open(folder / download["filename"]) as archive:
-        for path in package["files"]:
-            file = archive.extractfile(f"package/{path}")
-            assert file is not None
-            (target / Path(path).name).write_bytes(file.read())
+def _copy_files(package: Path, paths: tuple[str, ...]) -> None:
+    target = VENDOR / package.name
+    target.mkdir(parents=True)
+    for path in (*paths, "LICENSE"):
+        shutil.copy(package / path, target)
+
+
+def _bundle(script: Path) -> None:
+    """Write the script with all that it imports as one module, and the licences of those packages beside it."""
+    folder, target = script.parent, VENDOR / script.stem
+    options = ["--bundle", "--minify", "--format=esm", "--legal-comments=none", "--metafile=contents.json"]
+    command = [f"{folder}/node_modules/.bin/esbuild", script.name, *options, f"--outdir={target}"]
+    subprocess.run(command, cwd=folder, check=True)
+    sources = json.loads((folder / "contents.json").read_text("utf-8"))["inputs"]
+    packages = {package[0] for source in sources if (package := _PACKAGE_FOLDER.match(source))}
+    licences = []
+    for package in sorted(packages):
+        licence = min((folder / package).glob("LICENSE*"))
+        licences.append(f"# {package.removeprefix('node_modules/')}\n\n{licence.read_text('utf-8').strip()}\n")
+    (target / "LICENSE").write_text("\n".join(licences), "utf-8")
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ USED_LIBRARY_FILES = (
 
 # Django's own patterns for modules would also match texts inside the bundled libraries.
 _IMPORT = (r'(?m)^(?P<matched>(?P<start>import [^";]*)"(?P<url>\.[^"]+)";)', '%(start)s"%(url)s";')
+_LATE_IMPORT = (r'(?P<matched>import\("(?P<url>\.[^"]+)"\))', 'import("%(url)s")')
 
 
 class LibraryFinder(AppDirectoriesFinder):
@@ -42,6 +43,9 @@ class Storage(CompressedManifestStaticFilesStorage):  # type: ignore[misc]
     """Also gives the imports of scripts their hashed names, so that a browser never mixes modules of two releases."""
 
     # Django's pattern for the source maps of scripts would search the large libraries in each pass. None has a map.
-    patterns = (("*.css", dict(CompressedManifestStaticFilesStorage.patterns)["*.css"]), ("js/*.js", (_IMPORT,)))
+    patterns = (
+        ("*.css", dict(CompressedManifestStaticFilesStorage.patterns)["*.css"]),
+        ("js/*.js", (_IMPORT, _LATE_IMPORT)),
+    )
     max_post_process_passes = 20
     """Hashing can take one pass for each level of the longest chain of imports."""

@@ -45,7 +45,7 @@ function update(node, fresh, pairs) {
   copyAttributes(node, fresh);
   // A field in use gets its fresh content when it is left (fields.js).
   if (node.field) node.field.content = [...fresh.childNodes];
-  else if (isSameControl && node.querySelector(".CodeMirror")) return;
+  else if (isSameControl && node.querySelector(".is-replaced, .prose-frame")) return;
   else if (fresh.matches(".slot") && !isSameControl) node.replaceChildren(...fresh.childNodes);
   else updateChildren(node, fresh, pairs);
 }
