@@ -243,7 +243,6 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/paper.css", document.print_styles, "paper"),
     protected_path("integrations/<plain:slug>/draft/", document.start_draft, "draft-new"),
     protected_path("integrations/<plain:slug>/edit/yaml/", buttons.YAML, "edit-yaml"),
-    protected_path("integrations/<plain:slug>/edit/notes/preview/", notes.preview, "note-preview"),
     protected_path("integrations/<plain:slug>/edit/attachments/new/", attachments.attach, "attachment-new"),
     protected_path("integrations/<plain:slug>/edit/<str:section>/here/", presence.heartbeat, "here"),
     protected_path("integrations/<plain:slug>/descriptions/<plain:name>/", descriptions.reference, "description"),

@@ -88,7 +88,7 @@ if (searchDialog) {
   document.addEventListener("keydown", (event) => {
     const isShortcut =
       (event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && event.key.toLowerCase() === "k";
-    if (!isShortcut) return;
+    if (!isShortcut || event.defaultPrevented) return;
     event.preventDefault();
     open();
   });

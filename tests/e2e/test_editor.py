@@ -95,6 +95,10 @@ def test_the_editor_works_with_the_hashed_files_of_production(visit, settings, t
     find_field(page, "overview.purpose").fill("Hashed.")
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
     assert load_document()["overview"]["purpose"] == "Hashed."
+    page.keyboard.press("Alt+p")
+    expect(page.locator(".ProseMirror")).to_be_focused()
+    page.goto(YAML)
+    expect(page.locator(".cm-editor")).to_be_visible()
     assert set(page_files) <= set(json.loads((tmp_path / "staticfiles.json").read_text())["paths"].values())
 
 
@@ -465,9 +469,9 @@ def test_unsent_yaml_that_was_given_up_stays_away(visit, buttons):
         page.get_by_role("button", name=button).wait_for()
         page.wait_for_load_state()
         page.get_by_role("button", name=button).click()
-    expect(page.locator(".CodeMirror")).to_contain_text("purpose: Theirs")
+    expect(page.locator(".cm-editor")).to_contain_text("purpose: Theirs")
     page.reload()
-    expect(page.locator(".CodeMirror")).to_contain_text("purpose: Theirs")
+    expect(page.locator(".cm-editor")).to_contain_text("purpose: Theirs")
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
 
 
@@ -479,12 +483,12 @@ def test_yaml_is_checked_while_typing_and_links_to_the_line(visit: Callable[...,
     expect(mark).to_contain_text("overview.criticality is not one of the choices")
     line = mark.get_by_role("link").inner_text().removeprefix("Line ")
     mark.get_by_role("link").click()
-    expect(page.locator(".has-problem .CodeMirror-linenumber")).to_have_text(line)
+    expect(page.locator(".cm-gutterElement.has-problem")).to_have_text(line)
     expect(page.get_by_role("textbox", name="The record as YAML")).to_be_focused()
     assert "criticality: lowest" in read_selected_code(page)
     page.keyboard.press("Control+s")
     expect(page.get_by_role("alert")).to_contain_text("Nothing was saved: 1 problem to fix first.")
-    expect(page.locator(".has-problem .CodeMirror-linenumber")).to_have_text(line)
+    expect(page.locator(".cm-gutterElement.has-problem")).to_have_text(line)
     set_code(text, text.input_value().replace("lowest", "medium"))
     page.keyboard.press("Control+s")
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)

@@ -138,9 +138,11 @@ def test_a_new_note_takes_text_at_once_and_two_changes_to_it_can_both_be_kept(vi
     page.context.set_offline(False)
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
     assert load_document()["notes"] == [{"title": "Load test?", "section": "testing", "text": text}]
-    field = author.open("notes.0.text")
+    author.open("notes.0.text")
     open_bens_window().type("notes.0.text", f"{text} Bottom.")
-    field.fill(f"Top. {text}")
+    expect(page.locator(".ProseMirror:focus")).to_be_visible()
+    page.keyboard.press("Control+Home")
+    page.keyboard.insert_text("Top. ")
     author.save()
     expect(page.locator(".decision ins")).to_have_text(["Top.", "Bottom."])
     picture(page, "clash-in-prose")

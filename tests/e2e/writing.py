@@ -51,6 +51,14 @@ class Author:
             block.locator(".block-add > summary").click()
         return control
 
+    def open_prose(self, address):
+        """Open a note's text from the keyboard, and return its editor."""
+        self.wait()
+        value = self.page.locator(f'[data-place][data-address="{address}"]')
+        value.press("Enter")
+        expect(value.locator(".ProseMirror")).to_be_focused()
+        return value.locator(".ProseMirror")
+
     def write(self, address, text):
         control = self.open(address)
         self.input_count += 1
@@ -58,7 +66,7 @@ class Author:
         if control.evaluate("control => Boolean(control.options)"):
             control.select_option(text)
         elif control.get_attribute("data-language"):
-            expect(control.locator("+ .CodeMirror-focused")).to_be_visible()
+            expect(control.locator("+ .cm-focused")).to_be_visible()
             self.page.keyboard.press("Control+a")
             self.page.keyboard.insert_text(text)
         else:

@@ -54,7 +54,7 @@ PATHS_BY_GROUP = {
     ),
     "engines": ("{deploy/systemd,deploy/helm,server/launching}/**", "server/serve.py", "*compose*.yml"),
     "browser": ("{static,templates}/**",),
-    "editing": ("{static/js/document,static/vendor,console/document/editing}/**",),
+    "editing": ("{static/js/document,static/js/prose,static/vendor,console/document/editing}/**",),
     "accessibility": ("{static/css,templates/components}/**", "templates/*.html"),
 }
 """Patterns as in a shell. Application code that no feature's group has is shared, and needs the groups of all features.

@@ -25,6 +25,7 @@ class CommandForm(ActionForm):
     """A typed text and a button's value become two lines."""
     chapter = TextField()
     """The chapter to which a new note is added."""
+    title = TextField()
 
 
 def _load_view(request: PageRequest, slug: str) -> VersionView:
@@ -88,7 +89,8 @@ def build_command_view(verb: str) -> View:
         except ValidationError:
             return _refuse_incomplete(view)
         if typed["chapter"]:
-            edit.text = f"{typed['chapter']}\n{edit.text}"
+            text = f"{typed['title']}\n{text}"
+            edit.text = f"{typed['chapter']}\n{text}"
         view, outcome = apply_edit(view, edit)
         if not outcome.refusal:
             return _go_back(view, outcome.focus or edit.place, outcome)

@@ -1,4 +1,4 @@
-"""What the script asks for while someone writes prose: pasted HTML as Markdown, pictures, and names."""
+"""What the script asks for while someone writes prose: pasted HTML and cells as Markdown, pictures, and names."""
 
 from django.db import transaction
 from django.db.models import Q, Value
@@ -16,7 +16,7 @@ from registry.access import permissions
 from registry.access.scoping.people import select_people
 from registry.authoring import attachments, revisions
 from registry.design.record.findings import InvalidRecord
-from registry.document.pasted import rich_text
+from registry.document.pasted import note_tables, rich_text
 from registry.models import Integration, Person
 from registry.support.errors import DomainError
 from registry.support.validation import is_storable
@@ -26,6 +26,8 @@ MAX_SUGGESTIONS = 8
 
 class PasteForm(ActionForm):
     html = TextField()
+    cells = TextField()
+    """Lines with tabs between their cells."""
 
 
 @require_POST
@@ -34,14 +36,16 @@ def receive_paste(request: PageRequest, slug: str) -> JsonResponse:
     integration, by = subject.find(slug), get_user(request)
     permissions.require_writer(by, integration)
     try:
-        prose = rich_text.read_prose(PasteForm.read(request)["html"])
+        pasted = PasteForm.read(request)
+        prose = rich_text.read_prose(pasted["html"])
         if pictures := prose.pictures | dict(read_files(request)):
             _attach(integration, pictures, by=by)
     except InvalidRecord as error:
         return JsonResponse({"state": "refused", "message": f"The text {error.problems[0].message}."}, status=400)
     except DomainError as error:
         return JsonResponse({"state": "refused", "message": discussion.describe_error(error, "picture")}, status=400)
-    return JsonResponse({"markdown": prose.markdown, "remarks": prose.remarks})
+    markdown = prose.markdown or note_tables.convert_cells(pasted["cells"], "")
+    return JsonResponse({"markdown": markdown, "remarks": prose.remarks, "has_attached": bool(pictures)})
 
 
 @transaction.atomic

@@ -6,18 +6,14 @@ from registry.document.nodes import Block, Node
 from registry.document.pasted import PastedItem
 from registry.document.pasted.note_tables import convert_cells
 
-MAX_TITLE_LENGTH = 120
-
 
 class NoteList(ListBlock):
     adds_each_line = False
 
     def read_item(self, items: Node, line: NewLine) -> PastedItem:
-        """The first line names the chapter. The next is the title, unless it is a whole paragraph."""
+        """The first line names the chapter. The next is the title, which may be empty."""
         chapter, _, typed = line.text.partition("\n")
-        title, _, body = typed.strip().partition("\n")
-        if len(title) > MAX_TITLE_LENGTH:
-            title, body = "", typed
+        title, _, body = typed.partition("\n")
         title = new_items.choose_free_name(title.strip() or "Note", line.taken_names, " ")
         text = convert_cells(body.replace("\r\n", "\n"), "")
         return PastedItem({"title": title, "section": chapter, "text": text})

@@ -1,6 +1,5 @@
 // What its authors load too. A module tells those that import it of news by an event, such as `document:answered`.
 
-import "./prose-toolbar.js";
 import "./writing.js";
 import "./keys.js";
 import "./paste-dialog.js";

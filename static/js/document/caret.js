@@ -14,6 +14,7 @@ export const caret = {
     const walker = document.createTreeWalker(value, NodeFilter.SHOW_TEXT);
     while (walker.nextNode()) {
       const node = walker.currentNode;
+      if (node.parentElement.closest("summary")) continue;
       for (const { 0: word, index } of node.data.matchAll(/\S+/g)) {
         const start = source.indexOf(word, position);
         if (start < 0) continue;
@@ -24,6 +25,17 @@ export const caret = {
       if (node === clickedNode) return position;
     }
     return source.length;
+  },
+
+  // A box to tick and an empty cell have no words by which the source could be searched, so they are counted.
+  describeClick(value, { target, clientX, clientY }) {
+    const isHit = ({ left, right, top, bottom }) =>
+      clientX > left - 4 && clientX < right + 4 && clientY > top - 2 && clientY < bottom + 2;
+    const box = [...value.querySelectorAll(".task > input")].find((input) => isHit(input.getBoundingClientRect()));
+    if (!box && !target.matches(".free-text :is(th, td):empty")) return null;
+    const selector = box ? ".task" : "th, td";
+    const elements = [...value.querySelectorAll(selector)];
+    return { selector, index: elements.indexOf(box?.parentElement ?? target), count: elements.length };
   },
 
   findPoint(x, y) {

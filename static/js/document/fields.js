@@ -6,6 +6,7 @@ import { connection } from "./connection.js";
 import { controls } from "./controls.js";
 import { editQueue } from "./edit-queue.js";
 import { morph } from "./morph.js";
+import { prose } from "./prose.js";
 import { documentPage } from "./reading.js";
 import { rows } from "./rows.js";
 
@@ -22,7 +23,8 @@ export const fields = {
   },
 
   isInUse(value) {
-    return value === this.focused || editQueue.listTyped(value.dataset.place).length > 0;
+    if (value === this.focused || value.querySelector("[aria-busy]")) return true;
+    return editQueue.listTyped(value.dataset.place).length > 0;
   },
 
   // Whether a field within this place still shows older text than the page has received.
@@ -60,6 +62,7 @@ export const fields = {
     else value.replaceChildren(entry);
     if (unit) value.append(controls.create("span", { className: "unit" }, `\u00a0${unit}`));
     controls.setText(entry, value.dataset.text);
+    if (entry.dataset.language) entry.setSelectionRange(0, 0);
     controls.nameEntry(value);
   },
 
@@ -68,10 +71,11 @@ export const fields = {
     documentPage.openFoldsAround(value);
     if (value.field && !this.isInUse(value)) this.close(value);
     const entry = this.open(value);
-    if (entry.dataset.language) codeEditors.attach(entry);
     entry.focus({ preventScroll: true });
     if (entry.matches("input")) entry.select();
-    else if (entry.matches("textarea:not([data-language])")) entry.selectionStart = entry.value.length;
+    else if (entry.dataset.language) codeEditors.attach(entry);
+    else if (entry.matches("textarea")) entry.setSelectionRange(entry.value.length, entry.value.length);
+    if ("prose" in entry.dataset) prose.attach(entry);
     return entry;
   },
 
@@ -161,7 +165,8 @@ export const fields = {
         const stray = controls.create("div", { className: "stray-field" }, note, value);
         surroundings.find((element) => element?.isConnected).append(stray);
       }
-      control.focus({ preventScroll: true });
+      // An editor gets the focus through its text area, and then restores its own selection.
+      (control.isContentEditable ? value.querySelector(".entry") : control).focus({ preventScroll: true });
       control.setSelectionRange?.(selectionStart, selectionEnd, selectionDirection);
     }
     this.isMoving = false;

@@ -6,6 +6,7 @@ import { editQueue } from "./edit-queue.js";
 import { fields } from "./fields.js";
 import { paragraphs } from "./paragraphs.js";
 import { pastedHtml } from "./pasted-html.js";
+import { prose } from "./prose.js";
 import { documentPage } from "./reading.js";
 import { remark } from "./remarks.js";
 import { rows } from "./rows.js";
@@ -95,7 +96,7 @@ function handleAltKey({ key, shiftKey, target }) {
   const row = target.closest("[data-row]");
   const place = row?.dataset.row ?? block.dataset.block;
   // In a longer text, these keys move the caret on a Mac.
-  const isTextKey = target.matches("select, textarea:not(td *), .block-margin *");
+  const isTextKey = target.matches("select, textarea:not(td *), [contenteditable], .block-margin *");
   if (!verb || isTextKey || !/~[\w-]+$/.test(place) || row?.matches(".is-new")) return false;
   if (verb === "delete") writing.deleteItem(place);
   else if (verb !== "insert") writing.act(verb, place);
@@ -109,13 +110,16 @@ function handleAltKey({ key, shiftKey, target }) {
 // A field undoes its own typing first. Other forms keep these keys altogether.
 function handleControlKey({ key, code, shiftKey, target }) {
   const letter = /^[a-z]$/i.test(key) ? key.toLowerCase() : /\p{L}/u.test(key) && code.slice(3).toLowerCase();
-  if (key === "Enter" && target.matches(".add-line [data-prose]")) {
-    target.form.requestSubmit();
+  const textarea = prose.findTextarea(target);
+  if (key === "Enter" && !shiftKey && textarea?.matches(".add-line *")) {
+    textarea.form.requestSubmit();
     return true;
   }
+  if (key === "/" && textarea) return Boolean(prose.switchView(textarea));
   if (letter === "s") return Boolean(syncing.flush());
   if (letter !== "z" && letter !== "y") return false;
   const verb = letter === "z" && !shiftKey ? "undo" : "redo";
+  if (prose.usesKey(target, verb)) return false;
   const value = fields.focused;
   if (value && !target.options) {
     if (controls.getText(value) !== value.field.firstText || (verb === "redo" && value.field.turn)) return false;
@@ -163,6 +167,7 @@ function handleValueKey(value, { key, shiftKey, target }) {
   if (!value.field) return false;
   const entry = value.querySelector(".entry");
   if (key === "Escape") return finish(value);
+  if (key === "Tab" && prose.usesKey(target, key)) return false;
   if (key === "Tab") return !value.closest(".block-add") && goToNeighbor(value, shiftKey ? -1 : 1);
   if (entry.options && key.length === 1) return refuseFreeText(value, entry, key);
   if (entry.options || (shiftKey && !(key === "Enter" && entry.matches("input")))) return false;
@@ -180,11 +185,16 @@ function handleLineKey({ key, shiftKey, target }) {
 // Returns whether the key was used.
 function handleKey(event) {
   const { target } = event;
+  if (target.closest(".prose-bubble")) return false;
   if (event.ctrlKey || event.metaKey) return !event.altKey && handleControlKey(event);
   if (event.altKey) return handleAltKey(event);
   const value = target.closest("[data-place]");
   if (value) return handleValueKey(value, event);
   if (target.matches(".add-line > textarea")) return handleLineKey(event);
+  if (event.key === "Enter" && target.matches(".new-note [name=title]")) {
+    target.form.elements.text.focus();
+    return true;
+  }
   if (event.key !== "Escape" || !target.closest(".block-form")) return false;
   writing.closeForm();
   return true;

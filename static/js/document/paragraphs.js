@@ -2,6 +2,7 @@
 
 import { typedForms } from "../typed.js";
 import { fields } from "./fields.js";
+import { pastes } from "./pastes.js";
 import { prose } from "./prose.js";
 import { documentPage } from "./reading.js";
 
@@ -16,6 +17,7 @@ export const paragraphs = {
       form.elements.text.ariaLabel = `A paragraph on ${block.dataset.title}`;
       holder.append(form);
       htmx.trigger(form, "htmx:load");
+      prose.attach(form.elements.text);
     }
     return holder?.querySelector("textarea");
   },
@@ -28,7 +30,7 @@ export const paragraphs = {
   async finish(form) {
     await documentPage.waitForRest();
     if (!form.isConnected) return;
-    if (form.elements.text.value.trim() || prose.pasting) form.requestSubmit();
+    if (form.elements.text.value.trim() || pastes.running) form.requestSubmit();
     else this.close(form);
   },
 };
@@ -39,7 +41,7 @@ document.addEventListener("focusout", ({ target }) => {
 });
 
 document.addEventListener("keydown", ({ key, target, isComposing }) => {
-  if (key === "Escape" && !isComposing && target.closest(".new-paragraph")) paragraphs.finish(target.form);
+  if (key === "Escape" && !isComposing && target.closest(".new-paragraph")) paragraphs.finish(target.closest("form"));
 });
 
 // After a reload, typed.js fills them again.

@@ -1,84 +1,76 @@
-// What is pasted into Markdown: text with its structure, and pictures. Plain text arrives at once, so none is lost.
+// Shows an editor in place of each text area for Markdown, and switches between it and the source.
 
-import { connection } from "./connection.js";
-import { controls } from "./controls.js";
-import { editQueue } from "./edit-queue.js";
-import { fields } from "./fields.js";
-import { pastedHtml } from "./pasted-html.js";
+import { standIns } from "../stand-ins.js";
 import { documentPage } from "./reading.js";
-import { remark } from "./remarks.js";
-import { syncing } from "./syncing.js";
+
+const OPENS_PROSE = ".value:has(> .free-text), .new-note, .block-links, [data-place$='.text']";
+const typedSources = new WeakSet();
+let editorModule;
+let prefersSource = false;
+
+async function load() {
+  editorModule ??= await import("../prose/editor.js").catch(() => undefined);
+}
+
+// The frame holds the editor, if there is one, and the buttons below the field.
+function findFrame(textarea) {
+  if (!textarea.nextElementSibling?.matches(".prose-frame")) {
+    textarea.after(document.importNode(document.getElementById("prose-frame").content.firstElementChild, true));
+  }
+  return textarea.nextElementSibling;
+}
+
+function showEditor(textarea) {
+  if (!editorModule || prefersSource || !textarea.isConnected || standIns.find(textarea)) return;
+  standIns.add(textarea, editorModule.buildEditor(textarea, findFrame(textarea)));
+}
 
 export const prose = {
-  STRUCTURE: "table, li, h1, h2, h3, h4, h5, h6, a[href], b, strong, i, em, img, code, [data-style*=mso-list]",
-  // A promise while the registry converts or stores something.
-  pasting: null,
-
-  async send(content) {
-    const request = connection.request(`${documentPage.root.dataset.url}paste/`, content);
-    // Whoever waits goes on after the field has got the reply.
-    const pasting = Promise.all([this.pasting, request])
-      .then(() => new Promise((resolve) => setTimeout(resolve)))
-      .then(() => {
-        if (this.pasting === pasting) this.pasting = null;
-      });
-    this.pasting = pasting;
-    return request;
+  // Until the editor has loaded, the source takes the keys. Whoever has begun to type there isn't interrupted.
+  async attach(textarea) {
+    findFrame(textarea);
+    if (!editorModule) await load();
+    if (!typedSources.has(textarea)) showEditor(textarea);
   },
 
-  async addPictures(textarea, files) {
-    const content = new FormData();
-    for (const file of files) {
-      const name = `picture-${editQueue.createKey().slice(0, 8)}.${/\/(\w+)/.exec(file.type)[1]}`;
-      content.append("file", file, name);
-      controls.replaceText(textarea, `![](${name})\n`);
+  async repeatClick(textarea, click) {
+    await this.attach(textarea);
+    standIns.find(textarea)?.repeatClick(click);
+  },
+
+  // Returns the text area of the field that an element belongs to, if that holds prose.
+  findTextarea(element) {
+    return element.closest("[data-prose]") ?? element.closest(".prose-frame")?.previousElementSibling;
+  },
+
+  usesKey(element, name) {
+    const textarea = this.findTextarea(element);
+    return Boolean(textarea && standIns.find(textarea)?.usesKey(name));
+  },
+
+  async switchView(textarea) {
+    prefersSource = Boolean(standIns.find(textarea));
+    typedSources.delete(textarea);
+    if (prefersSource) {
+      standIns.remove(textarea);
+      textarea.nextElementSibling.remove();
     }
-    const reply = await this.send(content);
-    if (reply.state) remark(`The picture was not attached. ${reply.message}`);
-    else syncing.ask("news");
-  },
-
-  async pasteHtml(textarea, html, plainText) {
-    const start = textarea.selectionStart;
-    const place = textarea.closest("[data-place]")?.dataset.place;
-    controls.replaceText(textarea, plainText);
-    const content = new FormData();
-    content.append("html", html);
-    const { markdown, remarks, message } = await this.send(content);
-    const value = !textarea.isConnected && place && fields.find(place);
-    const entry = value ? fields.open(value) : textarea;
-    if (!markdown || !entry.isConnected || !entry.value.startsWith(plainText, start)) {
-      remark(`Pasted as plain text. ${message ?? ""}`);
-      syncing.refresh();
-      return;
-    }
-    const { selectionStart, selectionEnd } = entry;
-    const end = start + plainText.length;
-    const text = /\n|^#/.test(markdown) ? this.setApart(markdown, entry.value.slice(0, start)) : markdown;
-    controls.replaceText(entry, text, start, end);
-    const follow = (position) => (position < end ? position : position + text.length - plainText.length);
-    entry.setSelectionRange(follow(selectionStart), follow(selectionEnd));
-    remark(remarks.join(" "));
-  },
-
-  // A table or a list needs empty lines around it.
-  setApart(markdown, textBefore) {
-    const breaks = textBefore ? "\n\n".slice(/\n*$/.exec(textBefore.slice(-2))[0].length) : "";
-    return `${breaks}${markdown}\n\n`;
-  },
-
-  // Word also offers a picture of the copied text, so text comes first.
-  receive(event, transfer) {
-    if (!event.target.matches?.("[data-prose]")) return;
-    const plainText = transfer.getData("text/plain").replace(/\r\n?/g, "\n").trim();
-    const html = event.type === "paste" ? transfer.getData("text/html") : "";
-    const pictures = [...transfer.files].filter(({ type }) => type.startsWith("image/"));
-    if (pictures.length && !(html && plainText)) this.addPictures(event.target, pictures);
-    else if (pastedHtml.parse(html).querySelector(this.STRUCTURE)) this.pasteHtml(event.target, html, plainText);
-    else return;
-    event.preventDefault();
+    textarea.focus({ preventScroll: true });
+    await this.attach(textarea);
   },
 };
 
-document.addEventListener("paste", (event) => prose.receive(event, event.clipboardData));
-document.addEventListener("drop", (event) => prose.receive(event, event.dataTransfer));
+standIns.watch("textarea[data-prose]", (textarea) => prose.attach(textarea));
+for (const type of ["pointerover", "focusin"]) {
+  document.addEventListener(type, ({ target }) => {
+    if (!editorModule && "sheet" in documentPage.root.dataset && target.closest?.(OPENS_PROSE)) load();
+  });
+}
+document.addEventListener("beforeinput", ({ target }) => target.matches("[data-prose]") && typedSources.add(target));
+document.addEventListener("mousedown", (event) => {
+  // The text keeps the focus.
+  if (event.target.closest(".prose-foot")) event.preventDefault();
+});
+document.addEventListener("click", ({ target }) => {
+  if (target.closest("[data-switches]")) prose.switchView(prose.findTextarea(target));
+});

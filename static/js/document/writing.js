@@ -7,6 +7,7 @@ import { decisions } from "./decisions.js";
 import { editQueue } from "./edit-queue.js";
 import { fields } from "./fields.js";
 import { paragraphs } from "./paragraphs.js";
+import { pastes } from "./pastes.js";
 import { prose } from "./prose.js";
 import { documentPage } from "./reading.js";
 import { remark } from "./remarks.js";
@@ -129,6 +130,7 @@ export const writing = {
   },
 
   writeHelp(value) {
+    if (value.querySelector("[data-prose]")) return "";
     const { help = "", takesAnswer, choices } = controls.describe(value);
     if (!takesAnswer || choices || value.dataset.text) return help;
     return `${help}\nNo value? Type “none”, “not known” or “the other party decides”.`.trim();
@@ -178,7 +180,7 @@ export const writing = {
     form.reset();
     form.querySelector("details")?.removeAttribute("open");
     form.querySelector(".problem")?.replaceChildren();
-    const text = [...typed.getAll("chapter"), ...typed.getAll("text")].join("\n");
+    const text = ["chapter", "title", "text"].flatMap((name) => typed.getAll(name)).join("\n");
     this.act(form.dataset.command, typed.get("at") ?? "", text);
     if (form.matches(".new-paragraph")) paragraphs.close(form);
   },
@@ -262,11 +264,13 @@ document.addEventListener("click", ({ target }) => {
 document.addEventListener("click", (event) => {
   const { target } = event;
   if (!("sheet" in documentPage.root.dataset) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  if (target.closest(".prose-frame") || !target.isConnected) return;
   const fold = target.closest(".add-line details:not([open]):has(.entry)");
   if (fold) {
     event.preventDefault();
     fold.open = true;
     fold.querySelector(".entry").focus();
+    for (const textarea of fold.querySelectorAll("[data-prose]")) prose.attach(textarea);
   }
   const link = target.closest("a[href]");
   if (link && writing.followLink(link)) event.preventDefault();
@@ -278,14 +282,16 @@ document.addEventListener("click", (event) => {
   if (hasDragged && !selection.isCollapsed && selection.containsNode(target, true) && !value.field) return;
   event.preventDefault();
   const offset = event.detail ? caret.findOffset(value, event.clientX, event.clientY) : null;
+  const click = caret.describeClick(value, event);
   const entry = fields.focus(value);
   if (offset !== null) entry.setSelectionRange(offset, offset);
+  if (click) prose.repeatClick(entry, click);
 });
 
 document.addEventListener("submit", (event) => {
   const { target: form, submitter } = event;
-  if (form.dataset.command && prose.pasting)
-    prose.pasting.then(() => form.isConnected && form.requestSubmit(submitter));
+  if (form.dataset.command && pastes.running)
+    pastes.running.then(() => form.isConnected && form.requestSubmit(submitter));
   else if (form.dataset.command) writing.runCommand(form, submitter);
   else if (form.matches(".block-form, .block-values")) {
     if (submitter) writing.pressButton(form, submitter);
@@ -298,7 +304,7 @@ document.addEventListener("submit", (event) => {
 
 document.addEventListener("focusin", ({ target, relatedTarget }) => {
   if (fields.isMoving) return;
-  const value = target.matches(".entry, .code-field *") && target.closest("[data-place]");
+  const value = target.matches(".entry, .code-field *, .prose-frame *") && target.closest("[data-place]");
   document.getElementById("focus-help").textContent = value ? writing.writeHelp(value) : "";
   if (!value || (value.contains(relatedTarget) && relatedTarget !== value)) return;
   const firstText = fields.open(value).value;
@@ -338,7 +344,7 @@ document.addEventListener("input", ({ target }) => {
 });
 
 document.addEventListener("document:answered", ({ detail }) => writing.followOutcome(detail.edit, detail.outcome));
-document.addEventListener("document:decided", () => syncing.send());
+for (const type of ["document:decided", "document:pasted"]) document.addEventListener(type, () => syncing.send());
 document.addEventListener("document:commented", ({ target }) => {
   // An answer that is on its way may show the block without this comment.
   if (syncing.running) syncing.ask(target.closest(".doc-block").dataset.block);

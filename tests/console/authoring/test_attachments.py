@@ -34,12 +34,11 @@ def add_note(draft, by):
 
 
 @pytest.mark.long("authoring")
-def test_a_note_shows_its_picture_in_the_document_the_preview_and_the_review(draft, ann):
+def test_a_note_shows_its_picture_in_the_document_and_the_review(draft, ann):
     assert "flow.png is attached" in text(attach(ann, {"flow.png": PNG}))
     states.submit(add_note(draft, ann), by=ann)
     browser = sign_in(ann)
-    preview = browser.post(f"{PAGE}edit/notes/preview/", {"notes.0.text": NOTE["text"]})
-    for page in (browser.get(f"{PAGE}design/"), preview, browser.get(f"{PAGE}review/")):
+    for page in (browser.get(f"{PAGE}design/"), browser.get(f"{PAGE}review/")):
         assert "<strong>excluded</strong>" in markup(page)
         assert f'<img src="/attachments/{PNG_DIGEST}/flow.png"' in markup(page)
         assert PNG_DIGEST not in text(page)
