@@ -2,6 +2,8 @@
 
 from collections.abc import Collection
 
+from django.db.models import Q
+
 from registry.models import Environment, LivePeriod, PendingPromotion, Revision
 from registry.releases.plans.loading import load_states, make_plans
 from registry.releases.plans.risks import UndoneRollback
@@ -23,7 +25,7 @@ def request(revision: Revision) -> None:
 
 def list_rolled_back_environments(revision: Revision) -> list[Environment]:
     """Return the environments in which promoting this version would bring back values that were rolled back."""
-    pending = PendingPromotion.objects.filter(revision=revision).with_rollback_flag().filter(had_rollback=True)
+    pending = PendingPromotion.objects.filter(revision=revision).with_rollback_flag().filter(Q(had_rollback=True))
     environments = {promotion.pk: promotion.environment for promotion in pending.select_related("environment")}
     return [environments[key] for key, undone in find_undone_rollbacks(environments).items() if undone]
 

@@ -198,8 +198,8 @@ def test_queries_do_not_grow_with_reviews_comments_and_absences(review, catalog,
         delegate(opener, cora)
         Person.objects.filter(pk=opener.pk).update(is_external=True)
 
-    visits = [(zoe, "/"), (zoe, "/reviews/"), (zoe, "/api/v1/me"), (ada, f"/people/{zoe.pk}/")]
-    visits = [(sign_in(person), url, QueryLimit(60, lookups=3)) for person, url in visits]
+    pages = [(zoe, "/"), (zoe, "/reviews/"), (zoe, "/api/v1/me"), (ada, f"/people/{zoe.pk}/")]
+    visits = [(sign_in(person), url, QueryLimit(60, lookups=3)) for person, url in pages]
     for numbers in ([1], [2, 3, 4]):
         for number in numbers:
             add_review(number)
