@@ -10,7 +10,7 @@ import pytest
 from django.db import transaction
 from django.utils import timezone
 
-from registry.access import scoping
+from registry.access import permissions, scoping
 from registry.accounts import people
 from registry.inbox.tasks import load_tasks
 from registry.models import Delegation, Membership, Person, Review, Team, Thread
@@ -32,14 +32,23 @@ class Steps:
     def __init__(self, review, ada, random):
         self.review, self.ada, self.random = review, ada, random
 
-    def take_one(self):
-        steps = [*[self.sign] * 5, *[self.comment] * 3, self.reply, self.resolve, self.go_away, self.lose_access]
-        while True:
-            step = self.random.choice([*steps, self.change_lead])
-            person = self.random.choice([person for person in list_active() if person != self.ada])
+    def deal(self):
+        """Return each kind of step at least once."""
+        steps = [*[self.sign] * 3, *[self.go_away, self.lose_access] * 2, self.comment, self.reply, self.change_lead]
+        return [self.comment, *self.random.sample([*steps, self.resolve], 11)]
+
+    def take(self, step):
+        """Find someone who can take it. Those who have commented come first, because their going matters most."""
+        openers = set(Thread.objects.values_list("opened_by", flat=True))
+        candidates = [person for person in list_active() if person != self.ada]
+        self.random.shuffle(candidates)
+        if step in (self.go_away, self.lose_access):
+            candidates.sort(key=lambda person: person.pk not in openers)
+        for person in candidates:
             with suppress(DomainError), transaction.atomic():
                 if sees_review(person) and (outcome := step(person)):
                     return f"{person.username} {outcome}"
+        return "nothing happens"
 
     def sign(self, person):
         return sign_first_role(self.review, person, may_approve=False) and "signs"
@@ -59,12 +68,12 @@ class Steps:
         return None
 
     def go_away(self, person):
-        deputy = self.random.choice(list_active())
-        return delegate(person, deputy) and f"goes away, and delegates to {deputy.username}"
+        if deputies := list(permissions.select_deputies(person).order_by("username")):
+            deputy = self.random.choice(deputies)
+            return delegate(person, deputy) and f"goes away, and delegates to {deputy.username}"
+        return None
 
     def lose_access(self, person):
-        if not Thread.objects.filter(opened_by=person).exists() and self.random.random() < 0.7:
-            return None
         way = self.random.choice(["leaves", "becomes an auditor", "leaves the teams", "becomes an outsider"])
         if way == "leaves":
             people.set_active(person, is_active=False, by=self.ada)
@@ -198,8 +207,8 @@ def test_doing_what_the_inboxes_say_approves_the_review(review, ada, zoe, mia, e
     sample_data.create_person("abe", "Abe Adler", group="approvers")
     steps = Steps(review, ada, Random(seed))
     history, faults = [], []
-    for _ in range(12):
-        history.append(steps.take_one())
+    for step in steps.deal():
+        history.append(steps.take(step))
         obstacles.check(review.pk)
         step_faults = list(compare_pages(review, ada))
         with roll_back():
