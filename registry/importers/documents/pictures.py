@@ -3,9 +3,9 @@
 import base64
 import binascii
 import re
-from collections.abc import Iterable, Iterator
 
 from registry.design.attached_files import MAX_SIZE, MAX_TOTAL_SIZE, compute_digest, to_attachment_name
+from registry.design.note_markup import list_link_targets
 from registry.design.record.base import MAX_LIST_LENGTH
 
 from ..reading.folders import MainFile
@@ -13,11 +13,6 @@ from ..report import ImportReport
 from .template import Values
 
 _EMBEDDED = re.compile(r"(?<=[(<\"'])data:image/(?:x-)?([a-z]{1,10})[\w.+-]{0,20};base64,([A-Za-z0-9+/]++=*+)")
-_REFERENCE = re.compile(
-    r"\]\(<?([^\s<>()]{1,500})|<img\s[^<>]{0,500}?src=[\"']([^\"'<>]{1,500})"
-    r"|^\[[^\]\n]{1,200}\]:[ \t]*<?([^\s<>]{1,500})",
-    re.MULTILINE,
-)
 
 
 def take_embedded_pictures(text: str) -> tuple[str, dict[str, bytes]]:
@@ -43,8 +38,9 @@ def attach_files(
     attachments = document.setdefault("attachments", [])
     digests = {attachment.get("name"): attachment.get("sha256") for attachment in attachments}
     texts = (note.get("text") or "" for note in document.get("notes", ()))
+    references = [target for text in texts for _, target in list_link_targets(text)]
     contents: dict[str, bytes] = {}
-    for reference in dict.fromkeys((*filter(None, digests), *_iter_references(texts))):
+    for reference in dict.fromkeys((*filter(None, digests), *references)):
         name = to_attachment_name(reference)
         content = embedded.get(name) or (_read_neighbor(reference, main) if name and main else None)
         if content is None:
@@ -62,10 +58,6 @@ def attach_files(
             digests[name] = digest
             report.note_taken((), f"attachments[{name}]", f"{name}: {len(content):,} bytes")
     return contents
-
-
-def _iter_references(texts: Iterable[str]) -> Iterator[str]:
-    return ("".join(groups) for text in texts for groups in _REFERENCE.findall(text))
 
 
 def _read_neighbor(reference: str, main: MainFile) -> bytes | None:

@@ -1,9 +1,7 @@
 """Notes, attachments, and the fields that an organisation defines."""
 
-import re
-
 from ... import attached_files
-from ...note_markup import list_undrawn_words
+from ...note_markup import list_link_targets, list_undrawn_words
 from ...record import DesignRecord
 from ...record.answers import Answer
 from ...record.documents import has_value, is_empty_place
@@ -12,9 +10,6 @@ from ...record.notes import Attachment, Note
 from ...record.overview import Overview
 from ...record.pointers import format_key_step
 from ..base import About, RuleResults, Scope, rule
-
-_CODE = re.compile(r"^ {0,3}(```|~~~).*?(?:^ {0,3}\1|\Z)|`[^`\n]*`", re.MULTILINE | re.DOTALL)
-_PICTURE = re.compile(r"!\[[^\]\n]{0,500}\]\(<?([^\s<>()]{1,500})")
 
 
 @rule("picture-missing", Severity.WARNING, "A picture that is not attached", on=Note)
@@ -26,7 +21,7 @@ def check_picture_missing(scope: Scope[Note]) -> RuleResults:
     Attach the picture under that name, or remove it from the note.
     """
     attached_names = {attachment.name for attachment in scope.record.attachments}
-    references = _PICTURE.findall(_CODE.sub("", scope.part.text or ""))
+    references = [target for tag, target in list_link_targets(scope.part.text or "") if tag == "img"]
     for name in dict.fromkeys(map(attached_files.to_attachment_name, references)):
         if name and name not in attached_names:
             yield "text", f"The picture {name[:100]} is not attached.", "Attach it, or remove it from the note."
