@@ -1,6 +1,6 @@
 // What static/js/prose uses of Tiptap, and the parser that the server has in Python. `make assets` bundles them.
 
-export { Editor, Extension, InputRule, Mark, Node } from "@tiptap/core";
+export { Editor, Extension, InputRule, Mark, markInputRule, Node } from "@tiptap/core";
 export { Blockquote } from "@tiptap/extension-blockquote";
 export { Bold } from "@tiptap/extension-bold";
 export { Code } from "@tiptap/extension-code";

@@ -19,11 +19,16 @@ async function draw(number, source) {
   return new XMLSerializer().serializeToString(picture);
 }
 
+function describeError({ message }) {
+  const line = /error on line (\d+)/i.exec(message)?.[1];
+  return line ? `Line ${line} can't be read.` : String(message).split("\n")[0];
+}
+
 addEventListener("message", async ({ source, data: { number, text } }) => {
   if (source !== parent) return;
   try {
     parent.postMessage({ number, svg: await draw(number, text) }, "*");
   } catch (error) {
-    parent.postMessage({ number, problem: String(error.message).split("\n")[0] }, "*");
+    parent.postMessage({ number, problem: describeError(error) }, "*");
   }
 });

@@ -101,12 +101,25 @@ def test_a_link_a_picture_and_a_diagram_show_while_they_are_written(visit):
         page.keyboard.type("/pic\n")
     chooser.value.set_files({"name": "Call flow.png", "mimeType": "image/png", "buffer": PNG})
     expect(editor.get_by_alt_text("Call flow")).not_to_have_js_property("naturalWidth", 0)
-    page.keyboard.type("\n/dia\n --> C[Third]")
-    expect(editor.locator(".drawing img")).to_have_attribute("src", re.compile("Third"), timeout=30_000)
+    page.keyboard.type("\n/flow\n --> d[Last]")
+    expect(editor.locator(".drawing img")).to_have_attribute("src", re.compile("Last"), timeout=30_000)
     expect(field).to_have_value(
         "[Runbook](https://wiki.example/run) for order.id\n\n![Call flow](<Call flow.png>)\n\n"
-        "```mermaid\nflowchart LR\n  A[First] --> B[Second] --> C[Third]\n```"
+        "```mermaid\nflowchart LR\n  a[First step] --> b[Second step]\n  b --> c[Third step] --> d[Last]\n```"
     )
+    page.keyboard.type(" --> two words")
+    expect(editor).to_contain_text("This diagram can't be drawn. Line 3 can't be read.")
+
+
+def test_typed_signs_only_format_words(visit):
+    page = visit("ann", "")
+    begin_paragraph(page)
+    formulas = "qty * 2 * factor, net *1.21* qty, *.csv and *.xml, __type__ and _id_, 2 ** 3 ** 4"
+    page.keyboard.type(f"{formulas} **bold** *slanted words*")
+    page.keyboard.press("Control+Enter")
+    text = page.locator(".is-paragraph .value > .free-text > p")
+    expect(text).to_have_text(f"{formulas} bold slanted words")
+    expect(text.locator("*")).to_have_text(["bold", "slanted words"])
 
 
 @pytest.mark.parametrize(

@@ -56,11 +56,14 @@ export const decisions = {
     if (hasText) line.append(quote(edit.typed?.text ?? pastedHtml.toPlainText(edit.text)));
     if (reason === "clash") {
       const keepMine = () => this.resend(edit, { typed: { ...edit.typed, seen: theirs } });
-      line.append(offer("Keep mine", keepMine), quote(theirs), offer("Keep theirs"));
       const text = isLongClash && this.combine(edit.typed.seen, edit.typed.text, theirs);
+      const keepBoth = () => this.resend(edit, { typed: { ...edit.typed, text, seen: theirs } });
+      line.append(offer("Keep mine", keepMine), quote(theirs), offer("Keep theirs"));
+      // This loses nobody's work, so it comes first.
       if (text)
-        line.append(
-          offer("Keep both changes", () => this.resend(edit, { typed: { ...edit.typed, text, seen: theirs } })),
+        sentence.append(
+          " ",
+          Object.assign(offer("Keep both changes", keepBoth), { className: "button is-small is-main" }),
         );
       return line;
     }

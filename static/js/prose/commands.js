@@ -5,7 +5,14 @@ import { controls } from "../document/controls.js";
 import { setTick } from "./lists.js";
 import { addPictures } from "./pasting.js";
 
-const FIRST_DIAGRAM = "flowchart LR\n  A[First] --> B[Second]";
+// Each shows by example how to go on.
+const FIRST_SEQUENCE =
+  "sequenceDiagram\n  First system->>Second system: Asks\n  Second system-->>First system: Answers";
+const FIRST_FLOWCHART = "flowchart LR\n  a[First step] --> b[Second step]\n  b --> c[Third step]";
+
+function beginDiagram(editor, text) {
+  editor.chain().setCodeBlock({ language: "mermaid" }).insertContent({ type: "text", text }).run();
+}
 
 function beginList(editor, name, isTicked = null) {
   if (!editor.isActive(name)) editor.commands.toggleList(name, "listItem");
@@ -26,12 +33,8 @@ const BLOCKS = [
   ["Ticked list", (editor) => beginList(editor, "bulletList", false), "tasks todo to-do checklist checkbox"],
   ["Heading", (editor) => editor.commands.setHeading({ level: 2 }), "title h1 h2 h3"],
   ["Picture", choosePictures, "image screenshot"],
-  [
-    "Diagram",
-    (editor) =>
-      editor.chain().setCodeBlock({ language: "mermaid" }).insertContent({ type: "text", text: FIRST_DIAGRAM }).run(),
-    "mermaid",
-  ],
+  ["Diagram of calls", (editor) => beginDiagram(editor, FIRST_SEQUENCE), "sequence mermaid"],
+  ["Diagram of steps", (editor) => beginDiagram(editor, FIRST_FLOWCHART), "flowchart mermaid"],
   ["Code", (editor) => editor.commands.setCodeBlock(), "json"],
   ["Quote", (editor) => editor.commands.setBlockquote(), ""],
   ["Line", (editor) => editor.commands.setHorizontalRule(), "divider rule"],

@@ -58,6 +58,17 @@ const htmlMark = tiptap.Mark.create({
   renderHTML: ({ mark }) => [mark.attrs.tag, 0],
 });
 
+// Tiptap's own shortcuts would also take the signs out of `2 * 3 * 4`, `*.csv or *.xml` and `__typename__`.
+function withShortcut(mark, signs) {
+  const fence = signs.replaceAll("*", "\\*");
+  const find = new RegExp(String.raw`(?:^|\s)(${fence}(\p{L}(?:[^*~]*[^*~\s])?|\d[^*~]*\p{L})${fence})$`, "u");
+  return mark.extend({
+    addInputRules() {
+      return [tiptap.markInputRule({ find, type: this.type })];
+    },
+  });
+}
+
 const sourceBlock = tiptap.Node.create({
   name: "sourceBlock",
   group: "block",
@@ -72,5 +83,6 @@ const sourceBlock = tiptap.Node.create({
 export const nodes = [
   ...[tiptap.Document, tiptap.Paragraph, tiptap.Text, tiptap.HardBreak, tiptap.Blockquote, tiptap.HorizontalRule],
   ...[heading, codeBlock, sourceBlock, picture, ...listNodes, ...tableNodes],
-  ...[link, tiptap.Bold, tiptap.Italic, tiptap.Strike, htmlMark, tiptap.Code.extend({ excludes: "code" })],
+  ...[link, withShortcut(tiptap.Bold, "**"), withShortcut(tiptap.Italic, "*"), withShortcut(tiptap.Strike, "~~")],
+  ...[htmlMark, tiptap.Code.extend({ excludes: "code" })],
 ];
