@@ -195,15 +195,13 @@ def show_outcome(request: PageRequest, run: ImportRun) -> HttpResponse:
         message += f" Corrected drafts: {outcome['corrected_count']:,}."
     if outcome["marked_count"]:
         message += f" Marked as running, or unmarked: {outcome['marked_count']:,}."
-    if outcome["retired_count"]:
-        message += f" Retired: {outcome['retired_count']:,}."
     pages = _find_pages(request, run)
     messages.add_message(request, level, message, extra_tags="moved-in" if outcome["has_drafts"] and not pages else "")
     if left_out := outcome["left_out"]:
         messages.warning(request, " ".join(keep_first(left_out, MAX_REPEATED, "And {} more.")))
     if pages:
         return redirect("import-documents", pages.pk)
-    if outcome["has_drafts"] or outcome["marked_count"] or outcome["retired_count"]:
+    if outcome["has_drafts"] or outcome["marked_count"]:
         return redirect(f"{reverse('integrations')}?revision_state=draft")
     return redirect("systems")
 

@@ -1,11 +1,11 @@
 """Creates many integrations with the same rows as `integrations.create`, but with one statement for each table."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from datetime import datetime
 
 from django.db import IntegrityError, transaction
-from django.db.models import OuterRef, Subquery
+from django.db.models import F, OuterRef, Subquery
 from django.utils import timezone
 
 from registry.access import permissions, scoping
@@ -30,6 +30,11 @@ def create(new_drafts: Sequence[NewDraft], *, by: Person, source: Source) -> lis
     for draft in drafts:
         integrations.record_creation(draft, by=by, source=source)
     return drafts
+
+
+def note_as_untouched(drafts: Iterable[Revision]) -> None:
+    """Note that a sheet has written these drafts. They are in nobody's inbox until their content changes."""
+    Revision.objects.filter(pk__in=[draft.pk for draft in drafts]).update(sheet_hash=F("content_hash"))
 
 
 def _insert(new_drafts: Sequence[NewDraft], *, by: Person, at: datetime) -> list[Revision]:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from registry.access import permissions
-from registry.authoring import descriptions, integrations, labels, lifecycle, many_integrations, revisions, uploads
+from registry.authoring import descriptions, integrations, labels, many_integrations, revisions, uploads
 from registry.catalog import entries, taken_names
 from registry.design.attached_files import compute_digest
 from registry.design.phrases import format_count
@@ -18,7 +18,7 @@ from registry.importers.sheets import NewIntegration, SheetContents
 from registry.importers.sheets.assignments import COLUMN, FIRST_ROW, UNIT, Question
 from registry.importers.sheets.editors import Editor
 from registry.importing import sheet_corrections, sheet_differences, sheet_marks, sheet_matching, sheet_notes
-from registry.models import CustomField, Integration, Person, System, Team
+from registry.models import CustomField, Person, System, Team
 from registry.support.errors import Invalid
 
 FORMAT = sheet_corrections.FORMAT
@@ -57,15 +57,15 @@ class Plan:
     """What can be corrected, by its slug in the file. It only happens with `corrects`."""
     new_marks: list[sheet_marks.Mark]
     """The existing integrations that get another mark. That too needs `corrects`."""
-    ended: list[Integration]
-    """The drafts that are retired, with `corrects`."""
+    statusless_count: int
+    """The number of new integrations whose status the file doesn't tell."""
     corrects: bool
     """Whether the person has agreed to change existing integrations too."""
 
     @property
     def may_correct(self) -> bool:
         """Whether `corrects` would change anything."""
-        return bool(self.corrections or self.new_marks or self.ended)
+        return bool(self.corrections or self.new_marks)
 
     @property
     def count(self) -> int:
@@ -93,7 +93,7 @@ class Plan:
         """Changes when answers lead to something that their author hasn't seen, such as a new question."""
         readings = [question.answer for question in self.questions if question.subject in (FIRST_ROW, COLUMN, UNIT)]
         keys = [question.key for question in self.questions]
-        counts = len(_filter_new(self.integrations)), len(self.contents.unread_cells), len(self.ended)
+        counts = len(_filter_new(self.integrations)), len(self.contents.unread_cells)
         return hashlib.sha256(ascii((readings, keys, counts)).encode()).hexdigest()[:12]
 
 
@@ -127,10 +127,7 @@ def plan_import(
     for slug, mark in marks.items():
         if mark.was_set_by_hand or not corrects:
             differences.setdefault(slug, []).append("Whether it runs")
-    ended = sheet_marks.list_ended(contents, matches.versions, marks, by=by)
-    for slug in () if corrects else ended.keys() - marks.keys():
-        differences.setdefault(slug, []).append("Whether it has ended")
-    integration_items = []
+    integration_items, new_rows = [], []
     for slug, new in contents.integrations.items():
         plan_item = PlanItem(
             matches.existing_slugs.get(slug) or matches.new_slugs[slug],
@@ -143,6 +140,8 @@ def plan_import(
         if corrects and slug in corrections:
             plan_item = replace(plan_item, slug=matches.drafts[slug].integration.slug, action="correct")
         integration_items.append(plan_item)
+        if plan_item.action == "create":
+            new_rows.append(new)
     _drop_unused_systems(contents, differences.keys() - applied_corrections.keys())
     notes = taken_names.free_imported("system", contents.systems, systems)
     if may_manage:
@@ -174,7 +173,7 @@ def plan_import(
         sheet_notes.list_left_out(contents),
         corrections,
         new_marks,
-        list(ended.values()),
+        sheet_marks.ask_about_missing_status(contents, new_rows),
         corrects,
     )
 
@@ -246,11 +245,10 @@ def _save_corrections(plan: Plan, owners: Owners, *, by: Person) -> int:
         parties = [owners[party["system"]] | party for party in correction.document["parties"]]
         document = correction.document | {"parties": parties}
         revisions.save(correction.draft, document, by=by, if_match=correction.draft.etag, source=plan.source)
+    many_integrations.note_as_untouched(correction.draft for correction in plan.corrections.values())
     for is_running in {mark.is_running for mark in plan.new_marks}:
         keys = [mark.integration.pk for mark in plan.new_marks if mark.is_running == is_running]
         labels.mark_running(keys, is_running=is_running, by=by, filename=plan.source.filename)
-    for integration in plan.ended:
-        lifecycle.retire(integration, by=by, reason=f"It has ended, according to {plan.source.filename}.")
     return len(plan.corrections)
 
 
@@ -264,6 +262,7 @@ def _create_drafts(rows: Mapping[str, NewIntegration], owners: Owners, source: u
             raise Invalid([Problem(new.place.file, f"{new.place.position}: {error.message}", error.fix)]) from None
         new_drafts.append(replace(new_draft, sheet_id=new.sheet_id))
     drafts = many_integrations.create(new_drafts, by=by, source=source)
+    many_integrations.note_as_untouched(drafts)
     running_keys = []
     for draft, new in zip(drafts, rows.values(), strict=True):
         if new.is_running:

@@ -1,17 +1,20 @@
-"""Compares the status in a sheet's rows with the mark *running* of the existing integrations."""
+"""Decides from the status in a sheet's rows which integrations have the mark *running*."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 
 from django.db.models import Q
 
 from registry.access import permissions
 from registry.design.phrases import format_count
-from registry.importers.sheets import SheetContents
+from registry.importers.sheets import NewIntegration, SheetContents
+from registry.importers.sheets.assignments import NOT_RUNNING, RUNNING
 from registry.models import Event, Integration, Person, Revision
 from registry.models.authoring import stages
 
 MAX_NAMED = 5
+NO_STATUS = "no-status"
+NO_STATUS_OPTIONS = {NOT_RUNNING: "They are planned", RUNNING: "They run in production"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,18 +48,13 @@ def compare(contents: SheetContents, versions: Mapping[str, Revision], *, by: Pe
     return marks
 
 
-def list_ended(
-    contents: SheetContents, versions: Mapping[str, Revision], marks: Mapping[str, Mark], *, by: Person
-) -> dict[str, Integration]:
-    """Return the drafts to retire, by the row's slug. What has been submitted is only retired on its own page."""
-    ended = {}
-    for slug, version in versions.items():
-        integration = version.integration
-        is_first_draft = version.may_change and integration.state == Integration.State.PROPOSED
-        is_kept_by_hand = slug in marks and marks[slug].was_set_by_hand
-        if contents.integrations[slug].has_ended and is_first_draft and not is_kept_by_hand:
-            ended[slug] = integration
-    return {slug: integration for slug, integration in ended.items() if permissions.may_edit(by, integration)}
+def ask_about_missing_status(contents: SheetContents, new_rows: Iterable[NewIntegration]) -> int:
+    """Give the rows without a status the one that is answered for all of them, and return their number."""
+    rows = [new for new in new_rows if new.is_running is None]
+    for new in rows:
+        question = contents.assignments.ask(NO_STATUS, "", NO_STATUS_OPTIONS, [new.name], default=NOT_RUNNING)
+        new.statuses = {question.answer}
+    return len(rows)
 
 
 def describe_missing(listed_slugs: Collection[str]) -> str:

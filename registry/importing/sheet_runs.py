@@ -61,7 +61,6 @@ class SheetImport:
             created=plan.main_creation,
             corrected_count=len(plan.corrections) if plan.corrects else 0,
             marked_count=len(plan.new_marks) if plan.corrects else 0,
-            retired_count=len(plan.ended) if plan.corrects else 0,
             differing_count=sum(bool(plan_item.differences) for plan_item in plan.integrations),
             has_drafts=plan.draft_count > 0,
             left_out=[left_out.text for left_out in plan.left_out],

@@ -104,7 +104,10 @@ def select_returned_parties(person: Person) -> QuerySet[Any, Any]:
 
 
 def select_drafts(person: Person) -> QuerySet[Any, Any]:
-    """Return the drafts that the user created or edited, the latest first, except those of retired integrations."""
+    """Return the drafts that the user created or edited, the latest first.
+
+    Those of retired integrations are left out, and so are the rows of sheets that nobody has edited or submitted.
+    """
     all_drafts = Revision.objects.filter(state=Revision.State.DRAFT).order_by().values("pk")
     edited = all_drafts.filter(_is_among("pk", Contribution.objects.filter(person=person).values("revision")))
     own = all_drafts.filter(created_by=person).union(edited, all=True).order_by()
@@ -113,7 +116,8 @@ def select_drafts(person: Person) -> QuerySet[Any, Any]:
     integrations = integrations.exclude(state=Integration.State.RETIRED).annotate(
         version=_format_version("current"), last_review=Subquery(rounds.values("state")[:1])
     )
-    return _select_fields(integrations, "name", "slug", "updated_at", "version", "last_review")
+    is_worked_on = ~Q(current__sheet_hash=F("current__content_hash")) | Q(last_review__isnull=False)
+    return _select_fields(integrations.filter(is_worked_on), "name", "slug", "updated_at", "version", "last_review")
 
 
 def select_submitted(person: Person) -> QuerySet[Any, Any]:

@@ -79,26 +79,17 @@ def test_a_row_that_has_ended_is_no_plan(ann, answers, slugs):
 
 
 @pytest.mark.long("importing")
-def test_a_later_sheet_retires_what_has_ended_and_names_what_it_lacks(ann):
+def test_a_later_sheet_unmarks_what_has_ended_and_names_what_it_lacks(ann):
     import_sheet(SHEET, ann)
     later = SHEET.partition(b"IF-2")[0].replace(b"Live", b"Retired")
     import_sheet(later, ann)
-    assert not Integration.objects.filter(state="retired").exists()
+    assert Integration.objects.get(slug="if-1").is_marked_running
     plan = import_sheet(later, ann, corrects=True)
     stages = {integration.slug: integration.stage for integration in Integration.objects.with_stage()}
-    assert stages == {"if-1": "retired", "if-2": "unsigned"}
+    assert stages == {"if-1": "planned", "if-2": "unsigned"}
     assert plan.notes == ["Not in this file, and left as they are: 1 integration (Shop to Stock)."]
-
-
-@pytest.mark.long("importing")
-def test_a_retirement_that_the_preview_did_not_show_is_asked_again(ann):
-    import_sheet(SHEET, ann)
-    visitor = Visitor(ann, [])
-    visitor.send({"text": SHEET.decode().replace("Kafka,Live", "Kafka,Retired")}, "/landscape/import/")
-    visitor.press("Update preview", form(visitor.page, "assignments") | {"means:status:retired": "no"})
-    visitor.press("Import", form(visitor.page, "assignments") | {"means:status:retired": "ended", "corrects": "on"})
-    assert "Retire 1 that has ended" in text(visitor.page)
-    assert not Integration.objects.filter(state="retired").exists()
+    import_sheet(SHEET, ann, corrects=True)
+    assert Integration.objects.with_stage().get(slug="if-1").stage == "unsigned"
 
 
 def test_pages_in_the_folder_of_a_sheet_are_not_dropped_silently(ann):
@@ -108,7 +99,7 @@ def test_pages_in_the_folder_of_a_sheet_are_not_dropped_silently(ann):
 
 def test_a_sheet_retires_nothing_that_is_signed(approved, ann):
     sheet = f"ID,Consumer,Provider,Status\n{approved.slug},Order Service,Payment Service,Retired\n"
-    assert import_sheet(sheet.encode(), ann, corrects=True).ended == []
+    assert import_sheet(sheet.encode(), ann, corrects=True).new_marks == []
     assert Integration.objects.get().state == "active"
 
 

@@ -38,6 +38,8 @@ class Revision(models.Model):
     format = models.PositiveSmallIntegerField(default=FORMAT)
     content_hash = models.CharField(max_length=64)
     section_hashes = models.JSONField(default=dict)
+    sheet_hash = models.CharField(max_length=64, default="", db_default="")
+    """The `content_hash` with which a sheet left this draft. While both are equal, nobody has worked on it."""
     stored_identities = models.JSONField(default=dict, db_default={})
     """The identities of the record's items. They aren't signed."""
     edit_count = models.PositiveIntegerField(default=0, db_default=0)

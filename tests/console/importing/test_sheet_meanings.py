@@ -62,7 +62,7 @@ def test_new_integration_leads_a_spreadsheet_to_its_import(client, ann):
     sheet = SimpleUploadedFile("Flows.CSV", FLOWS.encode())
     preview = client.post("/integrations/new/", {"file": sheet, "start": "rest", "name": "Typed"}, follow=True)
 
-    assert "Create 3 drafts" in preview.text
+    assert "3 new integrations have no status" in preview.text
     assert "What you typed" in preview.text
 
 

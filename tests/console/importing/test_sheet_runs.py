@@ -64,7 +64,7 @@ def test_the_worker_refuses_a_plan_whose_effect_has_changed(client, ann):
     tasks.continue_imports()
 
     page = text(client.get(progress_url))
-    assert "The registry has changed since the preview." in page and f"Create {LARGE - 1} drafts" in page
+    assert "The registry has changed since the preview." in page and f"{LARGE - 1} new integrations have" in page
     assert Integration.objects.count() == 1
 
 
