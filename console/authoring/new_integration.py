@@ -26,6 +26,7 @@ from console.requests import PageRequest
 from registry import importers
 from registry.access import permissions
 from registry.authoring import labels, providers, starting
+from registry.catalog import entries
 from registry.design import skeletons
 from registry.design.change_sets.known_parts import KnownParts
 from registry.design.phrases import join_words
@@ -71,8 +72,8 @@ class NewIntegrationForm(forms.Form):
 
     consumer = _build_text_field("Consumer", list="systems", placeholder="e.g. Web shop")
     provider = _build_text_field("Provider", list="systems", placeholder="e.g. Payments")
-    consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
-    provider_team = _build_text_field("Provider's team", list="teams", placeholder="If the system is new")
+    consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="e.g. Checkout")
+    provider_team = _build_text_field("Provider's team", list="teams", placeholder="e.g. Finance")
     is_external = forms.BooleanField(label="Another company runs the provider", required=False)
     start = _build_text_field("Protocol")
     written_by = forms.ChoiceField(label="Direction of the file", choices=WRITERS, required=False)
@@ -95,6 +96,14 @@ class NewIntegrationForm(forms.Form):
         super().__init__(*args, **kwargs)
         self.auto_id = "%s"
         self.field_names = {f"overview.{name}": name for name in ("purpose", "project")}
+
+    def clean(self) -> FormData:
+        """A ticked proposal counts unless a team is typed. Its box names the system, which may have been retyped."""
+        for role in matching.ROLES:
+            system = starting.find_system(self.cleaned_data.get(role, ""))
+            if system and not self.cleaned_data.get(f"{role}_team"):
+                self.cleaned_data[f"{role}_team"] = self.data.get(f"team-of-{system.slug}", "")
+        return self.cleaned_data
 
 
 class KeptFileForm(forms.Form):
@@ -305,10 +314,13 @@ def _render_page(
     is_alone = Organisation.load_review_mode() == ReviewMode.ALONE
     folded = FOLDED if is_alone else FOLDED + NEEDED_TO_SERVE
     consumer, provider = (starting.find_system((form[role].value() or "").strip()) for role in matching.ROLES)
+    teamless_slugs = [system.slug for system in (consumer, provider) if system and not system.team_id]
     context: dict[str, Any] = {
         "form": form,
         "consumer": consumer,
         "provider": provider,
+        "proposed_teams": entries.propose_teams(teamless_slugs) if teamless_slugs else {},
+        "ticked_teams": ActionForm(request.POST).collect_prefixed("team-of-"),
         "is_alone": is_alone,
         "has_more": any(form[name].value() or form[name].errors for name in folded),
         "systems": System.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],

@@ -220,6 +220,8 @@ class _Resolver:
         if system is None:
             return {"role": side.role}
         self._check_against_catalog(side, system, team)
+        if team and not system.team and entries.adopt_team(system.slug, team, by=self.by):
+            self.additions.append(f"{team.name} as the team of {system.name}")
         self.systems.append(system)
         team = system.team or team
         contact = system.contact or (team.contact if team else "")

@@ -1,6 +1,6 @@
 """Creates and updates teams, systems and environments. They are identified by their slug, which can't be changed."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
@@ -9,7 +9,7 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.core.exceptions import ValidationError
 from django.core.validators import URLValidator
 from django.db import models, transaction
-from django.db.models import OuterRef
+from django.db.models import F, OuterRef, Subquery
 from django.db.models.functions import JSONArray
 
 from registry.access import permissions, scoping
@@ -119,6 +119,32 @@ def save_system(
     search_entries.save_catalog_row(search_entries.build_system_row(system))
     _record_change("system", slug, before, after, by=by)
     return system
+
+
+@transaction.atomic
+def adopt_team(system_slug: str, team: Team, *, by: Person) -> bool:
+    """Give a system without a team the one that an administrator has named for it. Return whether it got the team.
+
+    Anyone else's answer only stands in their record, where `propose_teams` finds it.
+    """
+    teamless = System.objects.filter(slug=system_slug, team=None, is_external=False)
+    if not permissions.may_manage_catalog(by) or not teamless.update(team=team):
+        return False
+    system = System.objects.get(slug=system_slug)
+    search_entries.save_catalog_row(search_entries.build_system_row(system))
+    before = {"name": system.name, "team_id": None}
+    _record_change("system", system_slug, before, before | {"team_id": team.pk}, by=by)
+    return True
+
+
+def propose_teams(system_slugs: Collection[str]) -> dict[str, str]:
+    """Return by system the name of its team in the catalog, or else in the most recently changed record."""
+    parties = IndexedParty.objects.filter(system_slug__in=system_slugs, revision=F("revision__integration__current"))
+    parties = parties.annotate(team_name=Subquery(Team.objects.filter(slug=OuterRef("team_slug")).values("name")))
+    parties = parties.filter(team_name__isnull=False).order_by("system_slug", "-revision__updated_at")
+    teams_in_records = dict(parties.distinct("system_slug").values_list("system_slug", "team_name"))
+    owned_systems = System.objects.filter(slug__in=system_slugs).exclude(team=None)
+    return teams_in_records | dict(owned_systems.values_list("slug", "team__name"))
 
 
 @transaction.atomic

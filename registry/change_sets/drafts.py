@@ -7,6 +7,7 @@ from registry.access import permissions
 from registry.authoring import descriptions, revisions, verdicts
 from registry.change_sets import steps
 from registry.delivery import repeated_writes
+from registry.design.change_sets import unstated
 from registry.design.change_sets.edits import DoesNotFit
 from registry.design.change_sets.stored import Preview
 from registry.design.change_sets.summaries import summarize
@@ -31,8 +32,7 @@ def preview(entry: ChangeSetEntry, *, by: Person, answers: dict[str, Any] | None
     try:
         draft = _require_draft(entry.integration, by)
         if answers:
-            document = essentials.fill(draft.record, entry.integration.slug, essentials.Essentials(**answers))
-            draft = revisions.save(draft, document, by=by, if_match=draft.etag)
+            draft = _save_answers(draft, answers, by)
         _check(entry, draft, by)
     except DoesNotFit as error:
         entry.obstacle = str(error)
@@ -40,6 +40,15 @@ def preview(entry: ChangeSetEntry, *, by: Person, answers: dict[str, Any] | None
             # A set that continues this one has nothing to do for it.
             entry.preview["is_done"] = True
     entry.save()
+
+
+def _save_answers(draft: Revision, answers: dict[str, Any], by: Person) -> Revision:
+    """`answers` are `Essentials`, and under `values` those for the subjects of `unstated`."""
+    answers, record = dict(answers), draft.record
+    if values := answers.pop("values", None):
+        record = unstated.fill(record, revisions.list_findings(draft), values)
+    document = essentials.fill(record, draft.integration.slug, essentials.Essentials(**answers))
+    return revisions.save(draft, document, by=by, if_match=draft.etag)
 
 
 def _require_draft(integration: Integration, by: Person) -> Revision:
@@ -53,6 +62,8 @@ def _require_draft(integration: Integration, by: Person) -> Revision:
 def _check(entry: ChangeSetEntry, draft: Revision, by: Person) -> None:
     base, record = entry.integration.in_force, draft.record
     findings = revisions.list_findings(draft)
+    if base is None and (subjects := unstated.find_places(findings)):
+        entry.preview["unstated"] = list(subjects)
     if problems := obstacles.list_obstacles(record, findings):
         shown = problems[:MAX_SHOWN_ERRORS]
         entry.preview["errors"] = [{"path": error.path, "message": error.message} for error in shown]
@@ -93,6 +104,7 @@ def _list_blanks(draft: Revision, findings: list[Finding]) -> Preview:
     blanks = essentials.list_open_choices(draft.record)
     if any(error.code == "topics-missing" for error in errors):
         blanks.append("topic")
+    blanks += unstated.find_places(errors)
     paths = {path for error in errors for path in (error.path, *error.further_paths)}
     systems = [party.system for party in draft.record.parties if party.system and not party.team]
     return {

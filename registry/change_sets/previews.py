@@ -13,6 +13,7 @@ from registry.accounts import machines
 from registry.accounts.identities import Identity
 from registry.audit import events
 from registry.authoring import starting
+from registry.catalog import entries as catalog_entries
 from registry.change_sets import drafts, reading, runs
 from registry.design.change_sets.edits import ASKED, Edit
 from registry.design.record import documents
@@ -59,16 +60,19 @@ def correct(change_set: ChangeSet, texts: Mapping[Cell, str], *, by: Person) -> 
 
 
 def fill_blanks(change_set: ChangeSet, answers: Mapping[int, Mapping[str, Any]], *, by: Person) -> None:
-    """Save `Essentials` in the drafts, by the keys of their entries, and check all again. Teams are given by name."""
+    """Save answers in the drafts, by the keys of their entries, and check all again. Teams are given by name."""
     with transaction.atomic():
         _lock(change_set, by)
         names = {name for own in answers.values() for name in own.get("teams", {}).values()}
-        slugs = {name: starting.find_or_add_team(name, path=f"the team “{name[:200]}”", by=by).slug for name in names}
+        teams = {name: starting.find_or_add_team(name, path=f"the team “{name[:200]}”", by=by) for name in names}
         arguments: dict[int, Any] = {key: {} for key in change_set.entries.order_by("pk").values_list("pk", flat=True)}
         for key in arguments.keys() & answers.keys():
-            teams = {system: slugs[name] for system, name in answers[key].get("teams", {}).items()}
+            slugs = {}
+            for system, name in answers[key].get("teams", {}).items():
+                catalog_entries.adopt_team(system, teams[name], by=by)
+                slugs[system] = teams[name].slug
             topic = clean_line("topic", answers[key].get("topic", ""), required=False, verbatim=True)
-            arguments[key] = {"answers": {**answers[key], "teams": teams, "topic": topic}}
+            arguments[key] = {"answers": {**answers[key], "teams": slugs, "topic": topic}}
         run = runs.queue(change_set, runs.Action.PREVIEW, arguments, by=by)
     runs.begin(run)
 

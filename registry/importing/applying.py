@@ -92,7 +92,11 @@ def _store_references(plan: ImportPlan, *, by: Person) -> None:
         for slug, name in plan.typed_teams.items()
     }
     for system in systems:
-        team = teams.get(system.slug, system.team)
+        own_team = teams.get(system.slug, system.team)
         with suppress(NotAllowed):  # The catalog has it, hidden from an external user.
-            entries.save_system(slug=system.slug, name=system.name, team=team, is_external=system.is_external, by=by)
+            entries.save_system(
+                slug=system.slug, name=system.name, team=own_team, is_external=system.is_external, by=by
+            )
+    for slug, team in teams.items():
+        entries.adopt_team(slug, team, by=by)
     attachments.store_imported(plan.parsed.attachments, plan.record)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from django.db.models import Q
 
 from registry.access import permissions
+from registry.catalog import entries
 from registry.importing.document_batches import ROLES, Outline
 from registry.models import Integration, Person, System, Team
 from registry.support.names import derive_slug
@@ -19,7 +20,7 @@ class TeamlessSystem:
     name: str
     is_new: bool
     team: str
-    """The team that a document states, if this person can choose it."""
+    """The team that a document states, if this person can choose it, or else the one that another record names."""
 
 
 def propose_texts(outlines: Mapping[str, Outline], typed_systems: Mapping[str, str]) -> dict[str, dict[str, str]]:
@@ -74,9 +75,10 @@ def list_teamless(drafts: Iterable[tuple[Outline, Mapping[str, str]]], *, by: Pe
             known_slugs.add(system.slug)
     team_names = dict(Team.objects.filter(slug__in=map(derive_slug, stated_teams.values())).values_list("slug", "name"))
     may_add_teams = permissions.may_manage_catalog(by)
+    proposed_teams = entries.propose_teams(known_slugs)
     systems = []
     for slug, name in sorted(names.items()):
         stated = stated_teams.get(slug, "")
-        team = team_names.get(derive_slug(stated), stated if may_add_teams else "")
+        team = team_names.get(derive_slug(stated), stated if may_add_teams else "") or proposed_teams.get(slug, "")
         systems.append(TeamlessSystem(slug, name, is_new=slug not in known_slugs, team=team))
     return systems

@@ -78,6 +78,8 @@ class Preview(TypedDict, total=False):
     blanks: list[str]
     teamless: list[str]  # the systems without a team
     sideless: list[str]  # the two systems, if it is open which is the consumer
+    # Of a first version: the subjects that it lacks. An answer for all drafts also fills those that are no error.
+    unstated: list[str]
     # For its signers: sentences about environments and operations that keep their own value, and about measured calls.
     kept_values: list[str]
     call_effects: list[str]
