@@ -7,6 +7,7 @@ from django.db import connection
 
 from registry.authoring import labels, revisions
 from registry.models import Event, Integration, Organisation, Revision, System, inbox
+from registry.review import reviews, submitting
 from tests import sample_data
 from tests.change_sets import steps
 from tests.console.browsing import form, text
@@ -41,6 +42,14 @@ def open_submission(person):
     visitor.open("/integrations/")
     visitor.press("Submit…", {"all": "on", "query": ""})
     return visitor
+
+
+def answer_for_all(visitor, answers, status=200):
+    fields = form(visitor.page, "preview") | {"chosen": steps.list_boxes(visitor.page)}
+    for name, answer in answers.items():
+        [control] = visitor.html.select(f'[name$=".{name}-all"]')
+        fields[control["name"]] = answer
+    visitor.press("Save in the drafts", fields, status)
 
 
 @pytest.mark.long("importing")
@@ -83,6 +92,16 @@ def test_a_row_is_a_draft_of_mine_once_someone_has_edited_it(ann):
     assert list_drafts(ann) == []
     edit("if-2", ann)
     assert list_drafts(ann) == ["if-2"]
+
+
+@pytest.mark.long("review")
+def test_a_row_that_was_submitted_is_a_draft_of_mine(ann):
+    Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
+    import_sheet(RETRIES, ann)
+    draft = Revision.objects.get(integration__slug="if-4")
+    review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First", justification="It runs")
+    reviews.withdraw(review, by=ann, reason="Too early")
+    assert list_drafts(ann) == ["if-4"]
 
 
 def test_the_migration_finds_the_untouched_rows_of_earlier_imports(ann, draft):
@@ -134,17 +153,22 @@ def test_what_a_column_of_retries_leaves_open_is_stated_once(ann):
     import_sheet(RETRIES, ann)
     visitor = open_submission(ann)
     assert "2 are left out" in text(visitor.page)
-    names = {control["name"].split(".")[-1]: control["name"] for control in visitor.html.select("[name$=-all]")}
-    fields = form(visitor.page, "preview") | {"chosen": steps.list_boxes(visitor.page)}
-    fields[names["retry_on_network_errors-all"]] = "yes"
     before = load_documents()
-    visitor.press("Save in the drafts", fields | {names["retry_on_statuses-all"]: "502, soon"}, status=400)
+    answer_for_all(visitor, {"retry_on_network_errors": "yes", "retry_on_statuses": "502, soon"}, status=400)
     assert "Statuses to retry" in visitor.html.select("[role=alert]")[0].text and load_documents() == before
-    visitor.press("Save in the drafts", fields | {names["retry_on_statuses-all"]: "502, 503"})
-    assert "4 drafts are ready" in text(visitor.page)
+    answer_for_all(visitor, {"retry_on_statuses": "502, 503"})
+    # The rules only ask how long to wait once something is retried.
+    answer_for_all(visitor, {"strategy": "fixed", "jitter": "full"})
+    answer_for_all(visitor, {"base_delay_ms": "0.2 s"})
+    assert "4 drafts are ready" in text(visitor.page), text(visitor.page)
     retries = {}
     for draft in Revision.objects.select_related("integration"):
         retry = draft.record.contracts[0].policy.retry
-        retries[draft.integration.slug] = retry.retry_on_statuses, retry.retry_on_network_errors
+        retries[draft.integration.slug] = retry.retry_on_statuses, retry.retry_on_network_errors, retry.base_delay_ms
     stated = (502, 503)
-    assert retries == {"if-1": (stated, True), "if-2": (stated, False), "if-3": (stated, True), "if-4": ((), None)}
+    assert retries == {
+        "if-1": (stated, True, 200),
+        "if-2": (stated, False, 200),
+        "if-3": (stated, True, 200),
+        "if-4": ((), None, None),
+    }
