@@ -54,6 +54,8 @@ def _name_people(wait: Wait, reader: Person) -> str:
     names = ["you" if person == reader else person.name for person in people]
     if wait.count > 1:
         return join_words(names) if len(people) <= wait.count else f"{wait.count} of {format_names(names)}"
+    if len(wait.people) == len(wait.deputies) == 1:
+        return f"{names[1]} (for {names[0]})"
     if len(people) <= MAX_NAMED:
         return join_words(names, "or")
     if wait.role in (None, Role.APPROVER):
@@ -67,7 +69,9 @@ def list_rows(waits: list[Wait], reader: Person) -> list[tuple[str, str]]:
     """Return a label and the names for each wait. Comments that wait for the same people share a row."""
     rows = []
     for wait in hide_absences(waits, reader):
-        names = format_names(person.name for person in wait.everyone)
+        names = format_names(person.name for person in wait.people)
+        if wait.deputies:
+            names = f"{format_names(person.name for person in wait.deputies)} (for {names})"
         if wait.act == Act.MEND:
             rows.append(("To add people", "an administrator"))
         elif wait.act == Act.RESUBMIT:

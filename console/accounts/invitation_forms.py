@@ -53,7 +53,8 @@ class InviteeForm(forms.Form):
         self.new_teams: dict[str, str] = {}
         self.fields["role"] = forms.ChoiceField(choices=[("", "None"), *parent.role_choices], required=False)
         self.initial["role"] = parent.find_role(addressee.role)
-        if addressee.role and not self.initial["role"]:
+        self.initial["is_lead"] = addressee.role.lower() in ("lead", "team lead")
+        if addressee.role and not (self.initial["role"] or self.initial["is_lead"]):
             self.fields["role"].help_text = f"“{addressee.role[:60]}” is not a role here."
         if holder:
             self.fields["action"] = _build_action_field(holder)

@@ -253,7 +253,8 @@ def _build_signing_context(
     # The lead of a team on both sides has one form for both roles.
     open_seats = [seat for seat in open_seats if not (seat.offer.other_side and seat.role == Role.PROVIDER_LEAD)]
     signs_last = bool(open_seats) and sum(seat.missing for seat in seats) == len(open_seats[0].offer.parts)
-    has_signed = "signed" in request.GET
+    # An author passes this address on to those who have yet to sign.
+    has_signed = "signed" in request.GET and not open_seats
     next_to_sign = waits.select_to_sign(by).exclude(pk=selected_round.pk).first() if has_signed else None
     forecast = forecast_approval(selected_round.integration, selected_round.record) if is_open else Forecast([])
     return {

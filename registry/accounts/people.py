@@ -142,6 +142,7 @@ def set_active(person: Person, *, is_active: bool, by: Person) -> None:
     with person_changes.record([person], "person.reactivated" if is_active else "person.deactivated", by=by):
         person.save(update_fields=("is_active",))
         sessions.end_all(person)
+    obstacles.check_stuck_after_commit()
 
 
 # --- steps of the services of accounts, which check the permission and record the event ---------------------------

@@ -330,6 +330,7 @@ def sign_confirmed(
     event_data |= {"on_behalf_of": sign_off.on_behalf_of} if sign_off.on_behalf_of else {}
     event_data |= {"carried_from_round": offer.carries.review.round} if carry_over and offer.carries else {}
     if missing:
+        obstacles.check_soon()
         events.record(
             "review.signed", by=by, integration=integration, subject=format_subject(revision), data=event_data
         )

@@ -18,6 +18,7 @@ from registry.models import Person, Review, Revision, locks
 from registry.notifications import lead_notices, review_notices
 from registry.review import due_dates, grouping, obstacles, pending, readers
 from registry.signing import requirements
+from registry.signing.obstacles import check_soon
 from registry.support.validation import Validator
 
 
@@ -109,6 +110,7 @@ def submit(
     if asks_signers:
         grouping.follow(review)
         review_notices.notify_review_opened(review, verdict, asks_author=author != by)
+    check_soon()
     _notify_consumers(review, verdict)
     lead_notices.notify_readers(review, verdict)
     lead_notices.notify_reworded(review)

@@ -1,6 +1,7 @@
 """Finds the open reviews that can no longer finish, and tells those who can mend them."""
 
 from datetime import timedelta
+from functools import partial
 
 from django.db import transaction
 from django.db.models import Exists, F, OuterRef, Q
@@ -8,10 +9,12 @@ from django.utils import timezone
 
 from registry.access import permissions, scoping
 from registry.access.signers import list_signers
+from registry.background import queues
 from registry.models import Event, Review, ReviewCheck, SignOff, Team, Thread, locks
 from registry.notifications import review_notices
 from registry.signing import coverage, requirements, waits
 
+TASK = "registry.tasks.recheck"
 MAX_UNCHECKED = timedelta(hours=1)
 MAX_PER_RUN = 200
 MAX_AT_ONCE = 20
@@ -96,8 +99,14 @@ def check_due() -> None:
         check(key)
 
 
+def check_soon() -> None:
+    """Have the worker run `check_due` at once, so that an inbox has the task when the review's page asks for it."""
+    transaction.on_commit(partial(queues.wake_worker, TASK))
+
+
 def check_stuck_after_commit() -> None:
-    """Let someone who has added a signer see the result at once. `check_due` does the rest."""
+    """Let someone who has added a signer see the result on their next page. The worker does the rest."""
+    check_soon()
     stuck = ReviewCheck.objects.exclude(obstacle="").filter(checked_at__lt=timezone.now())
 
     def check_stuck() -> None:

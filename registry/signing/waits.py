@@ -99,15 +99,14 @@ def _list_waits(review: Review, threads: list[Thread], candidates: Candidates) -
 def _wait_for_comment(review: Review, thread: Thread, candidates: Candidates, *, is_holding: bool) -> Wait:
     """A comment waits for its opener, and for the approvers unless the opener is there to resolve it.
 
-    While signatures are still collected, a question of someone who hasn't signed first waits for the author's answer.
+    While signatures are still collected, an unanswered question first waits for the author.
     """
     approvers = candidates.list_approvers(review)
     if not candidates.may_act(thread.opened_by_id, review):
         return Wait(Act.RESOLVE, approvers, thread=thread)
     opener, author = candidates.people[thread.opened_by_id], review.submitted_by
     is_unanswered = opener != author and thread.last_by == opener.pk
-    is_early = not is_holding and opener.pk not in signers.get_signed_ids(review)
-    if is_unanswered and is_early and candidates.is_present(author.pk, review):
+    if is_unanswered and not is_holding and candidates.is_present(author.pk, review):
         return Wait(Act.ANSWER, (author,), thread=thread)
     if candidates.is_present(opener.pk, review):
         return Wait(Act.RESOLVE, (opener,), thread=thread)

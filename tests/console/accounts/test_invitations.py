@@ -154,6 +154,13 @@ def test_a_column_of_roles_preselects_those_that_exist(ada):
     assert "“Queen” is not a role here." in text(page)
 
 
+def test_the_role_lead_ticks_that_they_lead_their_teams(ada):
+    pasted = "Email\tTeam\tRole\nnina@example.com\tShop\tLead\nomar@example.com\tShop\t"
+    page = sign_in(ada).post("/people/invite/", {"addresses": pasted})
+    assert [row["is_lead"].value() for row in page.context["form"].rows] == [True, False]
+    assert "is not a role here" not in text(page)
+
+
 @pytest.fixture
 def without_mail_server(settings, tmp_path):
     backend = "django.core.mail.backends.filebased.EmailBackend"

@@ -8,7 +8,7 @@ from django.utils import timezone
 from registry.accounts import delegations
 from registry.authoring import revisions
 from registry.design.record import documents
-from registry.models import Membership
+from registry.models import Membership, Review
 from registry.review import submitting
 from tests.console.browsing import sign_in
 from tests.console.document.blocks import parse, read_text
@@ -46,9 +46,11 @@ def test_the_reason_comes_before_the_changes_and_their_picture(approved, ann, co
 
 
 @pytest.mark.long("review")
-def test_a_signer_lands_on_the_top_of_the_page(approved, ann, cora):
+def test_a_signer_lands_on_the_top_of_the_page(approved, ann, cora, sign):
     submit_change(approved, ann)
-    page = open_review(cora, signed="consumer_lead")
+    sign(Review.objects.open().get(), "author")
+    assert not open_review(cora, signed="author").select(".signed"), "she has yet to sign"
+    page = open_review(ann, signed="author")
     assert page.select(".review > .stack > :first-child [autofocus]") and not page.select("aside [autofocus]")
 
 

@@ -5,8 +5,10 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
+from registry import tasks
 from registry.accounts import people
 from registry.authoring import integrations
+from registry.background import queues
 from registry.inbox.tasks import load_tasks
 from registry.models import Environment, Membership, Notice, Organisation, Person, Review, ReviewMode, Thread
 from registry.releases import releases
@@ -207,3 +209,33 @@ def test_queries_do_not_grow_with_reviews_comments_and_absences(review, catalog,
         for browser, url, limit in visits:
             with limit:
                 assert browser.get(url).status_code == 200
+
+
+@pytest.mark.long("review")
+def test_a_signers_question_waits_for_the_author(review, sign, ann, cora):
+    comment(review, cora)
+    sign(review, "author", "consumer_lead")
+    assert read_answer(cora).startswith(f"Waits for {ann.name} to answer a comment")
+    assert (list_actions(ann), list_actions(cora)) == (["Reply"], [])
+
+
+@pytest.mark.long("review")
+def test_a_delegate_is_named_before_whoever_is_away(review, ann, cora, mia):
+    delegate(cora, mia)
+    assert f"{mia.name} (for {cora.name})" in read_answer(ann)
+    assert f"{mia.name} (for {cora.name})" in text(sign_in(ann).get("/reviews/"))
+
+
+@pytest.mark.long("review")
+@pytest.mark.parametrize("last_step", ["leaving", "submitting"])
+def test_a_review_that_gets_stuck_is_a_task_at_once(
+    draft, ann, ivy, ada, monkeypatch, django_capture_on_commit_callbacks, last_step
+):
+    monkeypatch.setattr(queues, "wake_worker", lambda task: task == tasks.recheck.name and tasks.recheck())
+    acts = [lambda: states.submit(draft, by=ann), lambda: people.set_active(ivy, is_active=False, by=ada)]
+    first_act, last_act = acts if last_step == "leaving" else reversed(acts)
+    first_act()
+    with django_capture_on_commit_callbacks(execute=True):
+        last_act()
+    assert read_answer(ann).startswith("Waits for an administrator")
+    assert "Mend" in list_actions(ada)
