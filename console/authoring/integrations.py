@@ -7,40 +7,20 @@ from django.http import HttpResponse
 from django.utils import timezone
 
 from console.current_user import get_user
-from console.integration import status
-from console.lists import list_pages
+from console.lists import integration_rows, list_pages, progress
 from console.lists.list_pages import Choice
-from console.lists.listings import DAY_LABELS, INTEGRATIONS, STAGES, ListQuery
+from console.lists.listings import DAY_LABELS, INTEGRATIONS, STATUS, STATUSES, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType
-from registry.models import ME, NOBODY, Integration, Revision, paginate
+from registry.models import ME, NOBODY, Integration, paginate
 from registry.models.accounts import choices
-from registry.models.accounts.people import select_display_name
-from registry.models.authoring.integration_columns import select_main_value
 from registry.models.authoring.integration_filters import select_periods_on
 from registry.models.releases.versions import load_live_versions
 from registry.support.days import parse_day
 
 MAX_COUNT = 1_000
-LIST_FIELDS = (
-    *(
-        "pk",
-        "slug",
-        "sheet_id",
-        "name",
-        "project",
-        "type",
-        "criticality",
-        "main_criticality_rank",
-        "created_at",
-        "updated_at",
-    ),
-    *("errors", "warnings", "findings_rank", "current__major", "current__minor", "main_type", "main_criticality"),
-    *("tag_slugs", "links", "newest_links", "owner_name", "custom_fields", *status.FIELDS),
-)
-"""The fields that the columns show or sort by."""
 _FINDING_CHOICES = [("error", "Must fix"), ("warning", "Must fix or justify"), ("none", "Nothing to fix")]
 
 
@@ -56,16 +36,10 @@ def integrations(request: PageRequest) -> HttpResponse:
             rows = rows.filter(pk__in=keys)
         if list_query.filters["live_on"]:
             return _build_results_of_day(rows, list_query) | {"count": len(keys), "counted_up_to": MAX_COUNT}
-        annotated = status.annotate(rows.with_tags().with_links())
-        annotated = annotated.annotate(
-            owner_name=select_display_name("owner"),
-            main_type=select_main_value("type"),
-            main_criticality=select_main_value("criticality"),
-        )
         return {
-            "page": paginate(
-                annotated.values_list(*LIST_FIELDS, named=True), order=list_query.field, cursor=list_query.cursor
-            ),
+            "page": paginate(integration_rows.select_rows(rows), order=list_query.field, cursor=list_query.cursor),
+            # A count of more would take longer as the table grows. *Teams* counts all.
+            "progress": progress.measure(Integration.objects.filter(pk__in=keys)) if len(keys) <= MAX_COUNT else None,
             "count": len(keys),
             "counted_up_to": MAX_COUNT,
             "may_edit": may_edit,
@@ -99,9 +73,7 @@ def _build_menus() -> list_pages.Menus:
         lambda: choices.read("tags", "owners", "teams", "systems", limit=list_pages.MAX_CHOICES + 1)
     )
     return (
-        ("state", "State", lambda: Integration.State.choices),
-        ("stage", "Stage", lambda: list(STAGES.items())),
-        ("revision_state", "Latest version", lambda: Revision.State.choices),
+        (STATUS, "Status", lambda: list(STATUSES.items())),
         ("type", "Type", lambda: _label_choices(get_args(IntegrationType))),
         ("criticality", "Criticality", lambda: _label_choices(get_args(Criticality))),
         ("findings", "Findings", lambda: _FINDING_CHOICES),

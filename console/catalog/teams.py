@@ -6,9 +6,9 @@ from django.db.models import Count, Prefetch, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
-from console.catalog import neighborhoods, progress
+from console.catalog import neighborhoods
 from console.current_user import get_user
-from console.lists import list_pages
+from console.lists import list_pages, progress
 from console.lists.listings import TEAMS, ListQuery
 from console.monitoring.problems.board import Board
 from console.requests import PageRequest

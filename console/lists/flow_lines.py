@@ -16,20 +16,32 @@ from registry.models.authoring.integration_columns import Link
 MAX_LINES = 3
 
 
-def render_flows(rows: list[list[str]], *, separator: str = " <br>", max_lines: int = MAX_LINES) -> SafeString:
-    """Render the rows of `select_links`, each a `Link` between two systems with the section that states it.
+def _describe(rows: list[list[str]]) -> tuple[list[FlowSentence], str]:
+    """Return the sentences for the rows of `select_links`, and the parties' names, for when there is no sentence.
 
-    If no section states a flow, the parties' roles stand in.
+    Each row is a `Link` between two systems with the section that states it. If no section states a flow, the parties'
+    roles stand in.
     """
     links = [Link(*row) for row in rows]
-    sentences = describe_flows(_build_route(link) for link in links if link.section != "parties")
+    if sentences := describe_flows(_build_route(link) for link in links if link.section != "parties"):
+        return sentences, ""
+    consumers = sorted({link.consumer for link in links} - {""})
+    providers = sorted({link.provider for link in links} - {""})
+    pairs = product(consumers, providers)
+    sentences = describe_flows(Route(trace_parties(links[0].protocol, *pair)) for pair in pairs)
+    return sentences, join_words(dict.fromkeys(consumers + providers))
+
+
+def write_flows(rows: list[list[str]]) -> str:
+    sentences, names = _describe(rows)
+    texts = [f"{sentence.text} ({sentence.protocols})".removesuffix(" ()") for sentence in sentences]
+    return "; ".join(texts) or names
+
+
+def render_flows(rows: list[list[str]], *, separator: str = " <br>", max_lines: int = MAX_LINES) -> SafeString:
+    sentences, names = _describe(rows)
     if not sentences:
-        consumers = sorted({link.consumer for link in links} - {""})
-        providers = sorted({link.provider for link in links} - {""})
-        pairs = product(consumers, providers)
-        sentences = describe_flows(Route(trace_parties(links[0].protocol, *pair)) for pair in pairs)
-        if not sentences:
-            return SafeString(escape(join_words(dict.fromkeys(consumers + providers)))) or NOT_STATED
+        return SafeString(escape(names)) or NOT_STATED
     lines = [render_sentence(sentence) for sentence in sentences]
     if len(lines) > max_lines:
         lines[max_lines - 1 :] = [SafeString(f'<span class="meta">and {len(lines) - max_lines + 1} more</span>')]

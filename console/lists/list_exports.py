@@ -11,6 +11,7 @@ from django.http.response import HttpResponseBase
 from django.utils import timezone
 
 from console.current_user import get_user
+from console.lists import integration_rows
 from console.lists.listings import CUSTOM_PREFIX, INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.exporting import csv_rows
@@ -41,7 +42,7 @@ Row = dict[str, Any]
 
 
 def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
-    """Export integrations as CSV or JSON."""
+    """Export integrations. The CSV for spreadsheets has what the list shows, and the other files have codes."""
     write = make_writer(request, format, "a list")
     # A form with selected rows sends the list's query string in a single field.
     query = QueryDict(request.GET["query"]) if "query" in request.GET else request.GET
@@ -55,11 +56,24 @@ def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa
         if day > timezone.now().date():
             name = "live-now"
         return write(name, _iter_live_versions(queryset, select_periods_on(day, list_query.filters)))
+    if format == "csv" and "spreadsheet" in request.GET:
+        return write("integrations", _iter_shown_rows(queryset, list_query))
     # The file's column has the criticality of the newest version.
     order = list_query.field.replace("main_criticality_rank", "criticality_rank")
     rows = queryset.with_live().with_tags().with_sides().order_by(order, "id").values(*COLUMNS)
     custom_slugs = [definition.slug for definition in list_query.listing.custom_fields]
     return write("integrations", (_serialize_integration(row, custom_slugs) for row in streaming.iterate(rows)))
+
+
+def _iter_shown_rows(queryset: QuerySet[Integration], list_query: ListQuery) -> Iterator[Row]:
+    rows = integration_rows.select_rows(queryset).order_by(list_query.field, "id")
+    for row in streaming.iterate(rows):
+        cells = {list_query.listing.first: row.name}
+        for column in list_query.columns:
+            # A custom field may be named like another column.
+            label = f"{column.label} ({column.custom_slug})" if column.label in cells else column.label
+            cells[label] = integration_rows.write_cell(row, column)
+        yield cells
 
 
 def iter_batches(queryset: QuerySet[Integration]) -> Iterator[list[Integration]]:

@@ -62,7 +62,8 @@ def render_list(
     )
     if is_partial:
         return render(request, "console/lists/found.html", context)
-    all_menus = [Menu(name, label, load_choices(), list_query.filters[name]) for name, label, load_choices in menus]
+    chosen = list_query.filters | {listings.STATUS: list_query.status}
+    all_menus = [Menu(name, label, load_choices(), chosen[name]) for name, label, load_choices in menus]
     all_menus += [_build_custom_menu(definition, list_query) for definition in listing.custom_fields]
     # Menus without choices are hidden.
     visible_menus = [menu for menu in all_menus if menu.choices is None or menu.choices or menu.chosen]
@@ -90,6 +91,7 @@ def limit_choices(options: Sequence[Choice]) -> Sequence[Choice] | None:
 
 def _list_hidden_params(list_query: ListQuery, controls: set[str]) -> dict[str, str]:
     """Return the parameters that have no control on the page, so that the next search keeps them."""
-    params = {name: value for name, value in list_query.filters.items() if name not in controls | {"q"}}
+    shown_names = controls | {"q", list_query.status.partition(":")[0]}
+    params = {name: value for name, value in list_query.filters.items() if name not in shown_names}
     params |= {"order": "" if list_query.order == "name" else list_query.order, "columns": list_query.column_names}
     return {name: value for name, value in params.items() if value}

@@ -80,6 +80,9 @@ class ListQuery:
     @classmethod
     def parse(cls, listing: Listing, query: QueryDict) -> ListQuery:
         filters = {name: clean_param(query.get(name, "")) for name in listing.filters}
+        status = query.get(STATUS, "")
+        if status in STATUSES and "stage" in filters:
+            filters |= dict([status.split(":")])
         order = query.get("order", "")
         is_known = order.removeprefix("-") in listing.orders
         columns = listing.pick_columns(query.get("columns", "").split(","))
@@ -98,6 +101,12 @@ class ListQuery:
     @property
     def has_filters(self) -> bool:
         return any(self.filters.values())
+
+    @property
+    def status(self) -> str:
+        """The choice of the menu *Status* that the filters have, or an empty string."""
+        statuses = (f"{name}:{value}" for name, value in self.filters.items())
+        return next((status for status in statuses if status in STATUSES), "")
 
     @property
     def column_names(self) -> str:
@@ -194,8 +203,8 @@ def _describe_filter(name: str, value: str) -> str:
         return f"“{value}”"
     if name == "keys":
         return "From one import"
-    if name == "stage":
-        return STAGES.get(value, value)
+    if status_label := STATUSES.get(f"{name}:{value}"):
+        return status_label
     if (name, value) == ("provided_by", ME):
         return "Provided by the teams that I lead"
     if (name, value) == ("provided_by", NOBODY):
@@ -206,7 +215,19 @@ def _describe_filter(name: str, value: str) -> str:
     return f"{LABELS.get(name) or labels.format_field(name)}: {label}"
 
 
-STAGES = {RUNNING: "Runs in production", **dict(Stage.choices)}
+STATUS = "status"
+STATUSES = {
+    f"stage:{RUNNING}": "Runs in production",
+    **{f"stage:{stage}": stage.label for stage in (Stage.CONNECTED, Stage.SIGNED)},
+    f"stage:{Stage.IN_REVIEW}": "Runs, in review",
+    f"stage:{Stage.UNSIGNED}": "Runs, unsigned",
+    f"stage:{Stage.PLANNED}": Stage.PLANNED.label,
+    "revision_state:draft": "Has a draft",
+    "revision_state:in_review": "Has an open review",
+    "state:deprecated": "Deprecated",
+    f"stage:{Stage.RETIRED}": Stage.RETIRED.label,
+}
+"""The choices of one menu. Each names a filter and its value, which is what addresses and saved views hold."""
 CHOICES = {"state", "revision_state", "type", "criticality", "role", "findings", "kind"}
 DAY_LABELS = {
     "live_on": "Live in production on",

@@ -63,7 +63,7 @@ def test_saved_view_can_become_the_default(
     page.get_by_role("button", name="Show").click()
     expect(page.get_by_role("columnheader", name="Owner")).to_be_visible()
     page.get_by_text("Filters", exact=True).click()
-    page.locator("#filter-state").select_option("active")
+    page.locator("#filter-status").select_option("stage:running")
     expect(page.get_by_text("1 integration", exact=True)).to_be_visible()
     page.locator("summary", has_text="Save view").click()
     page.get_by_label("Name").fill("What runs")

@@ -1,11 +1,11 @@
-"""How much of what runs is signed, in the whole company and for what each team provides."""
+"""How much of what runs is signed, of any integrations and for what each team provides."""
 
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from django.db.models import Count, F, Q
+from django.db.models import Count, F, Q, Value
 
 from registry.models import IndexedParty, Integration, Team
 from registry.models.authoring.integration_filters import has_no_providing_team
@@ -23,18 +23,36 @@ class Segment:
     width: int
 
 
-def build_context(teams: Sequence[Team]) -> dict[str, Any]:
-    stages = Integration.objects.annotate(own_stage=select_stage()).order_by().values_list("own_stage")
-    rows = list(stages.annotate(Count("pk"), teamless_count=Count("pk", filter=has_no_providing_team())))
+@dataclass(frozen=True, slots=True)
+class Progress:
+    """How far some integrations are. `teamless_count` is the number of those whose provider has no team."""
+
+    running_count: int
+    signed_count: int
+    planned_count: int
+    teamless_count: int
+    bar: list[Segment]
+
+
+def measure(integrations: Any, *, counts_teamless: bool = False) -> Progress:
+    stages = integrations.annotate(own_stage=select_stage()).order_by().values_list("own_stage")
+    teamless_count = Count("pk", filter=has_no_providing_team()) if counts_teamless else Value(0)
+    rows = list(stages.annotate(Count("pk"), teamless_count=teamless_count))
     totals: Counter[str] = Counter({stage: count for stage, count, _ in rows})
+    return Progress(
+        running_count=_count_running(totals),
+        signed_count=totals[Stage.CONNECTED] + totals[Stage.SIGNED],
+        planned_count=totals[Stage.PLANNED],
+        teamless_count=sum(count for *_, count in rows),
+        bar=_build_bar(totals, _count_running(totals)),
+    )
+
+
+def build_context(teams: Sequence[Team]) -> dict[str, Any]:
     counts_by_team = _count_provided([team.slug for team in teams])
     longest = max(map(_count_running, counts_by_team.values()), default=0)
     return {
-        "running_count": _count_running(totals),
-        "signed_count": totals[Stage.CONNECTED] + totals[Stage.SIGNED],
-        "planned_count": totals[Stage.PLANNED],
-        "teamless_count": sum(count for *_, count in rows),
-        "total_bar": _build_bar(totals, _count_running(totals)),
+        "progress": measure(Integration.objects.all(), counts_teamless=True),
         "counts_of": counts_by_team,
         "bar_of": {slug: _build_bar(counts, longest) for slug, counts in counts_by_team.items()},
     }
