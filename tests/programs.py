@@ -21,6 +21,7 @@ DEBIAN_PACKAGES = {
     "node": "nodejs",
     "go": "golang",
     "ip": "iproute2",
+    "soffice": "libreoffice-calc-nogui",
     "systemd-analyze": "systemd",
     "taskset": "util-linux",
     "nginx": "nginx-light",

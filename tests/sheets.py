@@ -1,5 +1,10 @@
 """Reads, plans and imports sheets without a page or the API."""
 
+import io
+
+import openpyxl
+from openpyxl.comments import Comment
+
 from registry.document.sheet_editor import SheetEditor, load_editor
 from registry.importers import sheets
 from registry.importing import sheet_imports
@@ -21,3 +26,21 @@ def save_sheet(content, person, answers=()):
     plan = plan_sheet(content, person, answers)
     sheet_imports.apply_import(plan, by=person)
     return plan
+
+
+def write_workbook(sheets, *, merged=(), comments=()):
+    """`sheets` has the rows by name, in which a pair is a value with its format. The rest is for the last sheet."""
+    workbook, file = openpyxl.Workbook(), io.BytesIO()
+    workbook.remove(workbook.worksheets[0])
+    for name, rows in sheets.items():
+        sheet = workbook.create_sheet(name)
+        for row_number, row in enumerate(rows, 1):
+            for column_number, cell in enumerate(row, 1):
+                value, number_format = cell if isinstance(cell, tuple) else (cell, "General")
+                sheet.cell(row_number, column_number, value).number_format = number_format
+    for cell_range in merged:
+        sheet.merge_cells(cell_range)
+    for address, text in dict(comments).items():
+        sheet[address].comment = Comment(text, "Ann")
+    workbook.save(file)
+    return file.getvalue()

@@ -7,13 +7,15 @@ another reading if its source and target may have been taken for the opposite si
 """
 
 import itertools
-from collections.abc import Collection, Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
 from registry.importers.sheets import NewIntegration, SheetContents
 from registry.importers.sheets.model import TYPES_FROM_PROVIDER
 from registry.models import Event, Integration, Revision
 from registry.models.audit import IMPORTED
+from registry.support.names import derive_slug
 
 IMPORT_KINDS = ("integration.created", IMPORTED)
 
@@ -33,7 +35,8 @@ class Matches:
 def match_integrations(contents: SheetContents, digest: str) -> Matches:
     """Match by slug and sides first, and then by the slug or its opposite alone. `digest` is the file's SHA-256."""
     candidates = {slug: _list_candidates(slug, contents) for slug in contents.integrations}
-    stored = _load_versions(set().union(*candidates.values()))
+    numbered = {slug: _list_without_id(new, contents) for slug, new in contents.integrations.items()}
+    stored = _load_versions(set().union(*candidates.values(), *numbered.values()))
     matches = Matches()
     for slug, new in contents.integrations.items():
         for draft in filter(None, map(stored.get, candidates[slug])):
@@ -53,6 +56,12 @@ def match_integrations(contents: SheetContents, digest: str) -> Matches:
             matches.existing_slugs[slug] = slug
             if own and slug not in claimed:
                 matches.drafts[slug] = own
+        elif draft := _find_by_number(slug, map(stored.get, numbered[slug]), contents):
+            matches.existing_slugs[slug] = draft.integration.slug
+            # Plain numbers joined the rows between two systems. Only the first of them may correct their draft.
+            if draft.integration.slug not in claimed:
+                matches.drafts[slug] = draft
+                claimed.add(draft.integration.slug)
         elif opposite:
             if new.opposite_slug not in contents.integrations:
                 matches.drafts[slug] = opposite
@@ -109,6 +118,21 @@ def _list_candidates(slug: str, contents: SheetContents) -> list[str]:
     if opposite_slug := contents.integrations[slug].opposite_slug:
         return [slug, opposite_slug, _add_number(slug, 2), _add_number(opposite_slug, 2)]
     return [slug, contents.other_spellings.get(slug, slug)]
+
+
+def _list_without_id(new: NewIntegration, contents: SheetContents) -> list[str]:
+    slugs = [contents.other_spellings.get(slug, slug) for slug in new.slugs_without_id]
+    return [*new.slugs_without_id, *slugs, *(_add_number(slug, 2) for slug in slugs)]
+
+
+def _find_by_number(slug: str, drafts: Iterable[Revision | None], contents: SheetContents) -> Revision | None:
+    """Return the draft that has the ID 7, or has joined a row with that ID, for the row IF-007."""
+    number = contents.other_spellings.get(slug) or re.sub(r"^[^1-9]*", "", slug)
+    for draft in filter(None, drafts):
+        noted_ids = re.findall(r"^- ID: (.+)", "\n".join(note.text or "" for note in draft.record.notes), re.MULTILINE)
+        if number and number in {derive_slug(text.lstrip("0")) for text in (draft.integration.sheet_id, *noted_ids)}:
+            return draft
+    return None
 
 
 def _add_number(slug: str, number: int) -> str:

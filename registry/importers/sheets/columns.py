@@ -35,18 +35,17 @@ def map_columns(
 
     `names` are the cells of the table's first row, so that a column keeps its answer if that row turns out to be data.
     """
-    headings = list(map(split_heading, header))
     options = {KEEP: "Keep as a note", SKIP: "Leave out"}
     options |= _label((*SIDES, *(f"{side} team" for side in SIDES), *INTEGRATION_COLUMNS), "integration", contents)
     options |= _label(SYSTEM_COLUMNS, "system", contents)
     questions = {}
-    for index, meaning in enumerate(_read_headings(headings, contents)):
+    for index, meaning in enumerate(read_meanings(header, contents)):
         if not header[index]:
             continue
         scope = contents.assignments.name_scope("".join(names[index : index + 1]) or header[index])
         cells = [row[index] for row in rows if index < len(row)]
         question = contents.assignments.ask(COLUMN, header[index], options, cells, default=meaning, scope=scope)
-        questions[Column(index, headings[index], scope)] = question
+        questions[Column(index, split_heading(header[index]), scope)] = question
     supported = _list_supported([question.answer for question in questions.values()], contents)
     if not supported:
         contents.note(place, "Choose the columns for Consumer and Provider, for Source and Target, or for System.")
@@ -96,8 +95,8 @@ def _label(meanings: Sequence[str], subject: str, contents: SheetContents) -> di
     return labels
 
 
-def _read_headings(headings: list[Heading], contents: SheetContents) -> list[str]:
-    names = [identify_column(heading.text) for heading in headings]
+def read_meanings(header: list[str], contents: SheetContents) -> list[str]:
+    names = list(map(identify_column, header))
     supported = _list_supported(names, contents)
     custom_columns = {}
     for definition in contents.custom_fields.get("system" if "system" in supported else "integration", ()):
@@ -105,7 +104,7 @@ def _read_headings(headings: list[Heading], contents: SheetContents) -> list[str
             custom_columns[normalize_name(spelling)] = CUSTOM_PREFIX + definition.slug
     field_columns = {} if "system" in supported else _index_fields(contents)
     meanings: list[str] = []
-    for name, heading in zip(names, headings, strict=True):
+    for name, heading in zip(names, map(split_heading, header), strict=True):
         if name and (name in supported or not supported) and (name in SIDES or name not in meanings):
             meanings.append(name)
         elif custom_column := custom_columns.get(normalize_name(heading.text)):

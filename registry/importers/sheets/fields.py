@@ -21,6 +21,7 @@ TIME_UNITS = {"": "Choose", "ms": "Milliseconds", "s": "Seconds", "min": "Minute
 RATE_UNITS = {"": "Choose", "/s": "Per second", "/min": "Per minute", "/h": "Per hour", "/day": "Per day"}
 WORD_OPTIONS = {"": "Choose", TAKE: "Take the settings", "text": "Keep them as text"}
 _NUMBERS = re.compile(r"[^\w:]*(?=.*[1-9])\d(?:\d|[^\w:%])*")
+_NOT_ONE_SYSTEM = re.compile(r"[,;\n]|^(?:yes|no|direct|p2p|point.to.point)$", re.IGNORECASE)
 _AMOUNT = re.compile(rf"(?!0$){AMOUNT}\s*(?i:{COUNT_NOUNS})?")
 
 
@@ -97,7 +98,7 @@ class RowWriter:
         if column.flags and text.lower() in column.flags:
             text = "yes" if column.flags[text.lower()] else "no"
         is_new_system = field.names_system and not self.contents.system_names.find(text)
-        if is_new_system and (re.search("[,;\n]", text) or not derive_slug(text)):
+        if is_new_system and (_NOT_ONE_SYSTEM.search(text) or not derive_slug(text)):
             return self._refuse(column, "It takes the name of one system.")
         self.texts[column] = text
         return None

@@ -107,6 +107,8 @@ class NewIntegration:
     descriptions: list[Description] = field(default_factory=list)
     opposite_slug: str = ""
     """The slug that it would have with its sides exchanged, if its slug comes from them."""
+    slugs_without_id: tuple[str, ...] = ()
+    """Those that it may have got while its ID was read as a plain number."""
     has_other_reading: bool = False
     """Whether a row names a source and a target, not a consumer and a provider. A person or an earlier release may
     then have stored it with the sides exchanged.
@@ -151,7 +153,7 @@ class SheetContents:
     assignments: Assignments
     editor: Editor
     other_spellings: dict[str, str] = field(default_factory=dict)
-    """Maps the slug of a number as a workbook displays it (007) to that of its value (7). Matching tries both."""
+    """Maps the slug of a cell as a workbook shows it (IF-007) to that of its value (7). Matching tries both."""
     teams: dict[str, dict[str, str]] = field(default_factory=dict)
     systems: dict[str, dict[str, Any]] = field(default_factory=dict)
     listed_systems: set[str] = field(default_factory=set)
@@ -190,14 +192,18 @@ class SheetContents:
         """Return the integration with this name, or else the one between these systems. Without `has_sides`, it isn't
         known which side consumes. With `is_flow`, a derived name begins with the provider, as the data flows.
         """
-        slug = require_slug(identifier or name or f"{consumers[0][:48]}-to-{providers[0][:48]}", place)
-        opposite_slug = ""
-        if not (identifier or name):
-            opposite_slug = require_slug(f"{providers[0][:48]}-to-{consumers[0][:48]}", place)
+        by_sides, opposite = (
+            f"{consumers[0][:48]}-to-{providers[0][:48]}",
+            f"{providers[0][:48]}-to-{consumers[0][:48]}",
+        )
+        slug = require_slug(identifier or name or by_sides, place)
+        opposite_slug = "" if identifier or name else require_slug(opposite, place)
         ends = (providers[0], consumers[0]) if is_flow else (consumers[0], providers[0])
         title = name or to_title(" to ".join(self.systems[end]["name"] for end in ends))
         new = NewIntegration(title, place, opposite_slug=opposite_slug, is_named=bool(name))
         new.is_named_from_provider = is_flow and bool(opposite_slug)
+        if identifier:
+            new.slugs_without_id = tuple(map(names.derive_slug, [name] if name else [by_sides, opposite]))
         integration = self.integrations.setdefault(slug, new)
         parties = dict.fromkeys(consumers, "consumer") | dict.fromkeys(providers, "provider")
         if not has_sides:
@@ -218,6 +224,9 @@ class SheetContents:
                 self.note(place, f"{name} already has another {field_name}. The first one is kept.")
 
     def _add_system_name(self, name: str, place: FilePosition, identifier: str = "") -> str:
+        if stored_text := self.other_spellings.get(names.derive_slug(identifier or name)):
+            # The system may have been imported when the cell was read without its format.
+            identifier = next(filter(None, map(self.system_names.find, (identifier, name, stored_text))), identifier)
         slug = self.system_names.add(name, place, identifier)
         if other_name := self.system_names.find_doubtful_spelling(name, slug):
             reading = f"“{to_line(name, 60)}” is read as “{to_line(other_name, 60)}”."

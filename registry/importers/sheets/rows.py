@@ -5,24 +5,30 @@ A value that is assigned to `row[f"{NOTE}:Heading"]` is kept as a remark with th
 
 import itertools
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any
 
 from registry.design.record import characters, labels
 from registry.design.record.base import MAX_LIST_LENGTH
+from registry.support.names import derive_slug
 
 from ..coercion import make_unique, to_line
+from ..descriptions.environments import list_named_environments
 from ..reading.files import refuse
 from . import editors, fields, spellings
-from .assignments import CALLER, ENDED, FIRST_ROW, NOT_RUNNING, RUNNING, STATUS
-from .columns import CUSTOM_PREFIX, HEADER_FIX, NOTE, PAIRS, Column, map_columns
+from .assignments import CALLER, ENDED, FIRST_ROW, NOT_RUNNING, RUNNING, SKIP, STATUS
+from .columns import CUSTOM_PREFIX, HEADER_FIX, NOTE, PAIRS, SIDES, Column, map_columns
+from .headers import ABOVE_HEADER, find_first_row, find_header, join_header_rows
 from .model import TYPES_FROM_PROVIDER, FilePosition, NewIntegration, SheetContents, normalize_name, to_title
-from .spellings import match_choice, score_header
+from .spellings import identify_column, match_choice, score_header
 from .tables import MAX_TITLE_ROWS, Table
 
 MAX_SYSTEMS_IN_CELL = 30
 MAX_SAMPLE_ROWS = 50
+MAX_OUTSIDE_WORDS = 10
+COMMENT, BETWEEN_ROWS, SHEET_NAME = "Cell comment", "Between the rows", "Sheet name"
+"""They stand for a heading, where words are in no column."""
 KIND_OPTIONS = {
     "": "Leave empty",
     **{protocol: labels.format_choice(protocol) for protocol in spellings.PROTOCOLS.values()},
@@ -45,26 +51,60 @@ class Row(defaultdict[str, str]):
         super().__init__(str)
         self.columns = columns
         self.assigned_columns = assigned_columns
+        self.words: list[tuple[str, str]] = []
+        """Those outside the row that may limit its settings, each after the name of its place."""
 
 
 def read(tables: list[Table], contents: SheetContents) -> None:
     """Systems are read first, so that integrations can use their names and IDs."""
-    starts = [_find_header(table) for table in tables]
+    for table in tables:
+        join_header_rows(table, contents)
+    tables = [table for table in tables if not _skip_further_sheet(table, tables, contents)]
+    starts = list(map(find_header, tables))
     if all(start is None for start in starts):
-        starts = [_find_first_row(table) for table in tables]
+        starts = list(map(find_first_row, tables))
     if tables and all(start is None for start in starts):
         refuse(f"has no known header in its first {MAX_TITLE_ROWS} rows", HEADER_FIX, tables[0].place.file)
-    rows: list[tuple[FilePosition, Row]] = []
+    rows: list[tuple[Table, FilePosition, Row]] = []
     for table, start in zip(tables, starts, strict=True):
         if start is not None:
-            rows += _read_rows(table, start, contents)
+            rows += [(table, place, row) for place, row in _read_rows(table, start, contents)]
         elif table.rows:
             contents.note(table.place, f"This sheet has no known header, and is not imported. {HEADER_FIX}")
-    for place, row in sorted(rows, key=lambda entry: _is_integration(entry[1])):
+    sheet_counts = Counter(file for file, _ in {table.place for table, _, row in rows if _is_integration(row)})
+    for table in tables:
+        if table.sheet_name and (sheet_counts[table.place.file] > 1 or _names_environment(table.sheet_name, contents)):
+            table.words[SHEET_NAME, table.sheet_name] = None
+    for table, place, row in sorted(rows, key=lambda entry: _is_integration(entry[2])):
+        row.words += table.words
         (_add_integration if _is_integration(row) else _add_system)(row, place, contents)
     for integration in contents.integrations.values():
         if text := _format_remarks(integration):
             integration.document["notes"] = [{"title": "From the sheet", "section": "overview", "text": text}]
+
+
+def _skip_further_sheet(table: Table, tables: list[Table], contents: SheetContents) -> bool:
+    """A change log or a list of contacts has a column Name too, so that alone makes no further sheet one of systems."""
+    sheets = [other for other in tables if other.place.file == table.place.file and other.rows]
+    is_further = table.rows and (table is not sheets[0] or any(map(_states_subject, sheets)))
+    if is_further and find_header(table) is not None and not _states_subject(table):
+        contents.note(table.place, f"This sheet doesn't say what it lists, and is not imported. {HEADER_FIX}")
+        return True
+    return False
+
+
+def _states_subject(table: Table) -> bool:
+    """A sheet's name counts by its last word, because “Application owners” lists people."""
+    if (start := find_header(table)) is None:
+        return False
+    columns = set(map(identify_column, table.rows[start][1]))
+    is_named_systems = identify_column((table.sheet_name or "").rpartition(" ")[2]) == "system"
+    return is_named_systems or "name" not in columns or not columns.isdisjoint(("system", "protocol", *SIDES))
+
+
+def _names_environment(text: str, contents: SheetContents) -> bool:
+    own_slugs = [field.environment for field in contents.editor.fields.values() if field.environment]
+    return bool(list_named_environments(text)) or any(f"-{slug}-" in f"-{derive_slug(text)}-" for slug in own_slugs)
 
 
 def _format_remarks(integration: NewIntegration) -> str:
@@ -82,12 +122,6 @@ def _format_remarks(integration: NewIntegration) -> str:
 
 def _escape(text: str) -> str:
     return re.sub(r"[\\`*_<\[~&]", r"\\\g<0>", text)
-
-
-def _find_first_row(table: Table) -> int | None:
-    """Return the index of the first row that has several cells, and over half as many as the widest."""
-    widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
-    return next((index for index, width in enumerate(widths) if width > max(1, max(widths) / 2)), None)
 
 
 def _ask_about_first_row(place: FilePosition, cells: list[str], contents: SheetContents) -> str:
@@ -115,28 +149,25 @@ def _is_integration(row: Row) -> bool:
     return "consumer" in row or "source" in row
 
 
-def _find_header(table: Table) -> int | None:
-    """Return the index of the first row with the most known headings. Two count as much as more."""
-    scores = [min(score_header(cells), 2) for _, cells in table.rows[:MAX_TITLE_ROWS]]
-    widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
-    # A single known word above a wider table is its title.
-    ranks = [score if width > 1 or max(widths) == 1 else 0 for score, width in zip(scores, widths, strict=True)]
-    return ranks.index(max(ranks)) if any(ranks) else None
-
-
 def _read_rows(table: Table, start: int, contents: SheetContents) -> Iterator[tuple[FilePosition, Row]]:
-    """Yield the rows below a header. Another header may follow an empty row."""
+    """Yield the rows below a header. Another header may follow an empty row.
+
+    The text of any other row may limit settings: those below it, or all if it is a title or a footnote.
+    """
     header: list[str] = []
     columns: dict[str, Column] = {}
     assigned_columns: dict[str, editors.AssignedColumn] = {}
     field_count = 0
     is_after_gap = True
+    bands: list[tuple[str, str]] = []
+    footnotes: list[tuple[str, str]] = []
     above, rows = table.rows[:start], table.rows[start:]
     first_cells = rows[0][1]
     if (first_row := _ask_about_first_row(*rows[0], contents)) == "data":
         width = max(len(cells) for _, cells in table.rows)
         above, rows = [], [(rows[0][0], [f"Column {number + 1}" for number in range(width)]), *table.rows]
     for place, cells in above:
+        table.words |= {(ABOVE_HEADER, cell): None for cell in cells if cell and not cell.startswith("sep=")}
         if sum(map(bool, cells)) > 1:
             contents.note(place, "Rows above the header are not imported.")
     for next_index, (place, cells) in enumerate(rows, 1):
@@ -149,14 +180,24 @@ def _read_rows(table: Table, start: int, contents: SheetContents) -> Iterator[tu
             assigned_columns = _assign_columns(columns, rows[next_index:], contents)
             field_count = sum(not name.startswith(NOTE) for name in columns)
         elif first_row and columns and filled and cells != header:
-            is_sentence = is_after_gap or ":" in filled[0] or filled[0].count(" ") > 3
-            if _REMARK.fullmatch(filled[0]) or (len(filled) == 1 < field_count and is_sentence):
+            is_alone = len(filled) == 1 < field_count
+            is_sentence = is_after_gap or place in table.bands or ":" in filled[0] or filled[0].count(" ") > 3
+            if is_alone and any(map(str.isalpha, filled[0])):
+                footnotes.append((BETWEEN_ROWS, filled[0]))
+            if _REMARK.fullmatch(filled[0]) or (is_alone and is_sentence):
                 remark = to_line(filled[0], 60)
                 contents.note(place, f"“{remark}” looks like a heading or remark, and is not imported.")
             else:
                 _check_width(cells, header, place, table, contents)
-                yield place, _build_row(cells, columns, assigned_columns, place)
+                row = _build_row(cells, columns, assigned_columns, place, contents)
+                if not is_alone or not _is_integration(row):
+                    bands, footnotes = footnotes or bands, []
+                    row[f"{NOTE}:{COMMENT}"] = " ".join(table.comments.pop(place, ()))
+                row.words += bands
+                yield place, row
         is_after_gap = not filled
+    table.words |= dict.fromkeys(footnotes)
+    table.words |= {(COMMENT, comment): None for comment in itertools.chain(*table.comments.values())}
 
 
 def _assign_columns(
@@ -173,7 +214,7 @@ def _assign_columns(
 def _check_width(
     cells: list[str], header: list[str], place: FilePosition, table: Table, contents: SheetContents
 ) -> None:
-    if table.is_text and any(cells[len(header) :]):
+    if table.sheet_name is None and any(cells[len(header) :]):
         place.refuse("has more cells than the header", "Put text that contains the separator in quotes.")
     if any(cell and not heading for cell, heading in zip(cells, header, strict=False)):
         contents.note(place, "Cells in a column without a header are not imported.")
@@ -184,6 +225,7 @@ def _build_row(
     columns: dict[str, Column],
     assigned_columns: dict[str, editors.AssignedColumn],
     place: FilePosition,
+    contents: SheetContents,
 ) -> Row:
     row = Row(columns, assigned_columns)
     for name, column in columns.items():
@@ -192,8 +234,10 @@ def _build_row(
             row[name] = cell
             continue
         if _ERROR.fullmatch(cell):
-            label = assigned_columns[name].heading if name in assigned_columns else name
-            place.refuse(f"the {label} is {cell}", "Correct the formula.")
+            if name in (*SIDES, "id", "name", "system", "integration"):
+                place.refuse(f"the {name} is {cell}", "Correct the formula.")
+            contents.note(place, f"“{to_line(column.heading.text, 60)}” is {cell}, which is kept as a note.")
+            row[f"{NOTE}{column.index}:{column.heading.text}"], cell = cell, ""
         is_stated = name in assigned_columns and cell.lower() == "none"
         row[name] = "" if not is_stated and _NO_VALUE.fullmatch(cell) else cell
     return row
@@ -374,7 +418,7 @@ def _write_fields(
     cells = {column: row[meaning] for meaning, column in row.assigned_columns.items() if row[meaning]}
     if not cells:
         return
-    other_words = []
+    other_words = list(row.words)
     for name, cell in row.items():
         if cell and name.startswith(NOTE):
             other_words.append((name.split(":", 2)[2], cell))
@@ -382,7 +426,9 @@ def _write_fields(
             other_words.append((row.columns[name].heading.text, cell))
     writer = fields.RowWriter(integration, contracts, place, contents)
     writer.write(cells, other_words)
-    for number, (heading, cell) in enumerate(writer.remarks):
+    is_held_back = any(column.field.is_live and column not in writer.texts for column in cells)
+    outside_words = row.words[:MAX_OUTSIDE_WORDS] if is_held_back else []
+    for number, (heading, cell) in enumerate(outside_words + writer.remarks):
         row[f"{NOTE}field {number}:{heading}"] = cell
 
 
@@ -410,7 +456,7 @@ def _read_choices(row: Row, contents: SheetContents) -> tuple[str, str, str]:
         is_unknown = row[column] and not (protocols[column] or types[column])
         has_kind = any(types.values()) or any(map(spellings.TYPE_OF_PROTOCOL.get, protocols.values()))
         if is_unknown or (column == "protocol" and "source" in row and not has_kind):
-            answer = _ask_for_value(row, column, KIND_OPTIONS, contents)
+            answer = _ask_for_value(row, column, KIND_OPTIONS, contents, spellings.propose_protocol(row[column]))
             protocols[column] = match_choice(answer, spellings.PROTOCOLS) or protocols[column]
             types[column] = match_choice(answer, spellings.TYPES)
     protocol = protocols["protocol"] or protocols["type"]
@@ -420,7 +466,7 @@ def _read_choices(row: Row, contents: SheetContents) -> tuple[str, str, str]:
     return protocol, types["type"] or types["protocol"] or spellings.TYPE_OF_PROTOCOL.get(protocol, ""), criticality
 
 
-def _ask_for_value(row: Row, column: str, options: dict[str, str], contents: SheetContents) -> str:
+def _ask_for_value(row: Row, column: str, options: dict[str, str], contents: SheetContents, default: str = "") -> str:
     """Return the choice that a person has given an unknown value, or "".
 
     The cell is kept in the note too, because it may say more than the choice, as “SFTP PGP” does.
@@ -429,7 +475,10 @@ def _ask_for_value(row: Row, column: str, options: dict[str, str], contents: She
     sides = PAIRS[0] if "consumer" in row else PAIRS[1]
     sample = " → ".join(row[side] for side in sides)
     scope = to_line(row[column].casefold(), 200) or ""
-    return contents.assignments.ask(column, row[column], options, [sample], scope=scope).answer
+    if default:
+        # An empty answer would mean the default.
+        options = {choice or SKIP: label for choice, label in options.items()}
+    return contents.assignments.ask(column, row[column], options, [sample], default=default, scope=scope).answer
 
 
 def _add_systems(cell: str, team: str, place: FilePosition, contents: SheetContents) -> list[str]:

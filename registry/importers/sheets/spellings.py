@@ -69,7 +69,7 @@ CRITICALITIES = _index_by_word(
         "low": "L, niedrig, gering",
     }
 )
-FIELD_NAMES = {"max_retries": ("Retries",)}
+FIELD_NAMES = {"max_retries": ("Retries",), "through": ("Middleware",)}
 """Headings that are usual for a field, beside its label and its name."""
 TYPE_OF_PROTOCOL: dict[str, str] = {
     **{name: traits.usual_type for name, traits in protocols.PROTOCOLS.items() if traits.usual_type},
@@ -77,6 +77,7 @@ TYPE_OF_PROTOCOL: dict[str, str] = {
 }
 FILLERS = {"api", "json", "apache", "aws", "business", "mission", "transfer", "topic", "over", "via", "based"}
 """Words that don't change the meaning of a choice, as in “REST API”."""
+CARRIERS = ("http", "https")
 _SIDE = re.compile(rf"({'|'.join(SIDES)})(?:systems?|applications?|apps?|services?)?(?:name)?(team|owner)?")
 
 
@@ -94,16 +95,32 @@ def score_header(cells: Sequence[str]) -> int:
     return len(columns) if columns & {"name", "system", "integration", *SIDES.values()} else 0
 
 
+def _list_words(text: str) -> list[str]:
+    words = map(normalize_name, re.findall(r"[^\W_]+", text))
+    return [word for word in words if word not in FILLERS and not word.isdigit()]
+
+
 def match_choice(text: str, meanings: dict[str, str]) -> str:
     """Return the meaning of a cell if all its words agree, as in “1 - High” or “HTTPS/REST”. Otherwise return ""."""
-    words = [word for word in re.findall(r"[^\W_]+", text.casefold()) if word not in FILLERS and not word.isdigit()]
-    matches = {meanings.get(normalize_name(word), "") for word in words}
+    matches = {meanings.get(word, "") for word in _list_words(text)}
     return meanings.get(normalize_name(text)) or (matches.pop() if len(matches) == 1 else "")
+
+
+def propose_protocol(text: str) -> str:
+    """Return the protocol that a cell begins with, as in “REST OAuth2”, unless a later word speaks against it.
+
+    HTTP says nothing here, because it carries many protocols.
+    """
+    words = [word for word in _list_words(text) if word not in CARRIERS]
+    protocol = PROTOCOLS.get(words[0], "") if words else ""
+    kind = TYPE_OF_PROTOCOL.get(protocol)
+    agrees = all(PROTOCOLS.get(word, protocol) == protocol and TYPES.get(word, kind) == kind for word in words)
+    return protocol if agrees else ""
 
 
 def is_plain_protocol(cell: str, protocol: str) -> bool:
     """Whether the protocol's name says all that the cell says. “Kafka” says more than “events”."""
-    return set(re.findall(r"[^\W_]+", cell.casefold())) <= {protocol, "http", "https", *FILLERS}
+    return set(re.findall(r"[^\W_]+", cell.casefold())) <= {protocol, *CARRIERS, *FILLERS}
 
 
 STATUS_HEADINGS = ("status", "state", "lifecycle", "lifecyclestatus", "lifecyclestate", "phase")

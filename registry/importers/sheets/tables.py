@@ -8,8 +8,7 @@ import unicodedata
 import warnings
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
-from decimal import Decimal
+from dataclasses import dataclass, field
 from typing import Any
 
 lazy import openpyxl
@@ -22,6 +21,7 @@ from registry.support.names import derive_slug
 from ..coercion import to_prose
 from ..reading import archives
 from ..reading.files import decode_text, refuse
+from .cell_formats import format_cell
 from .model import FilePosition, SheetContents
 from .spellings import score_header
 
@@ -34,17 +34,23 @@ OLD_EXCEL = b"\xd0\xcf\x11\xe0"
 TOO_LARGE_FIX = "Copy the systems and integrations to a new file."
 _RANGE = re.compile(rb"""\bref\s*=\s*["']([^"']*:[^"']*)["']""")
 _SPANNING = re.compile(rb"<(?:\w+:)?(?:mergeCell|hyperlink)\s[^<>]*")
+_THREAD_PREFACE = re.compile(r"^\[Threaded comment\].*?Comment:", re.DOTALL)
 _UNCALCULATED = re.compile(rb'<c r="(\w+)"(?: s="\d+")?><f>[^<]*</f>(?:<v ?/>|<v></v>)?</c>')
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Table:
     """The rows of a file or sheet, each with its place."""
 
     place: FilePosition
     rows: list[tuple[FilePosition, list[str]]]
-    is_text: bool
-    """Whether it is from a CSV file."""
+    sheet_name: str | None = None
+    """None for a CSV file."""
+    bands: dict[FilePosition, dict[int, str]] = field(default_factory=dict)
+    """For a row with cells that are merged sideways, the text that spans each column."""
+    comments: dict[FilePosition, list[str]] = field(default_factory=dict)
+    words: dict[tuple[str, str], None] = field(default_factory=dict)
+    """The texts outside its rows that may limit the settings of them all, each after the name of its place."""
 
 
 def is_workbook(files: Mapping[str, bytes]) -> bool:
@@ -56,7 +62,7 @@ def read_tables(content: bytes, file: str, encoding: str, contents: SheetContent
         refuse("is an .xls workbook, or is protected by a password", "Save it as .xlsx without a password, or as CSV.")
     if archives.is_zip(content):
         return list(_read_sheets(content, file, contents))
-    return [Table(FilePosition(file), list(_read_csv_rows(decode_text(content, encoding), file)), is_text=True)]
+    return [Table(FilePosition(file), list(_read_csv_rows(decode_text(content, encoding), file)))]
 
 
 def _clean_cell(value: Any) -> str:
@@ -93,39 +99,41 @@ def _read_sheets(content: bytes, file: str, contents: SheetContents) -> Iterator
             contents.note(place, "Hidden sheets are not imported.")
             continue
         # The public methods create every empty cell up to the last one that has a format.
-        cells = [cell for cell in sheet._cells.values() if cell.value is not None]
-        values = {(cell.row, cell.column): _read_cell(cell, place, contents) for cell in cells}
-        for merged in sheet.merged_cells.ranges:
-            values |= dict.fromkeys(merged.left, values.get((merged.min_row, merged.min_col)))
-        height, width = (max((coordinates[axis] for coordinates in values), default=0) for axis in (0, 1))
+        cells = {address: cell for address, cell in sheet._cells.items() if cell.value is not None or cell.comment}
+        merges = [(merged, cells.get((merged.min_row, merged.min_col))) for merged in sheet.merged_cells.ranges]
+        for merged, cell in merges:
+            cells |= dict.fromkeys(merged.left, cell) if cell else {}
+        height, width = (max((address[axis] for address in cells), default=0) for axis in (0, 1))
         cells_left -= height * width
         if height > MAX_ROWS or width > MAX_COLUMNS or cells_left < 0:
             refuse(f"{place.position}: the limit is {MAX_ROWS:,} rows and {MAX_COLUMNS} columns", TOO_LARGE_FIX)
         rows = [(FilePosition(file, f"{place.position}, row {number + 1}"), [""] * width) for number in range(height)]
-        for (row, column), value in values.items():
-            rows[row - 1][1][column - 1] = _clean_cell(value)
-        if any(dimension.hidden for dimension in sheet.row_dimensions.values()):
-            contents.note(place, "Hidden and filtered rows are imported too.")
-        yield Table(place, rows, is_text=False)
+        table = Table(place, rows, _clean_cell(sheet.title))
+        for (row, column), cell in cells.items():
+            row_place, texts = rows[row - 1]
+            texts[column - 1] = _read_cell(cell, row_place, contents)
+            if cell.comment and (comment := _clean_cell(_THREAD_PREFACE.sub("", cell.comment.text))):
+                table.comments.setdefault(row_place, []).append(comment)
+        for merged, cell in merges:
+            for row_place, texts in rows[merged.min_row - 1 : merged.max_row] if cell else ():
+                if len(columns := range(merged.min_col - 1, min(merged.max_col, width))) > 1:
+                    table.bands.setdefault(row_place, {}).update(dict.fromkeys(columns, texts[columns[0]]))
+        for lines, dimensions in (("and filtered rows", sheet.row_dimensions), ("columns", sheet.column_dimensions)):
+            if any(dimension.hidden for dimension in dimensions.values()):
+                contents.note(place, f"Hidden {lines} are imported too.")
+        yield table
 
 
-def _read_cell(cell: Any, sheet: FilePosition, contents: SheetContents) -> Any:
-    place = FilePosition(sheet.file, f"{sheet.position}, row {cell.row}")
-    with suppress(IndexError):  # The workbook lacks the cell's style.
+def _read_cell(cell: Any, place: FilePosition, contents: SheetContents) -> str:
+    text = stored_text = _clean_cell(cell.value)
+    # The workbook may lack the cell's style, or hold a number that no calendar has.
+    with suppress(IndexError, ArithmeticError):
         if cell.font.strike:
             contents.note(place, "Struck rows and cells are imported too.")
-        if type(cell.value) in (int, float) and re.fullmatch(r"[0#.,]+ ?%", cell.number_format):
-            # The workbook stores 99.9 % as 0.999.
-            return f"{(Decimal(f'{cell.value:.15g}') * 100).normalize():f}%"
-        if type(cell.value) in (int, float) and (zeros := re.fullmatch(r"0{1,30}(?:\.(0{1,9}))?", cell.number_format)):
-            bare_number = str(cell.value)
-            padded_number = f"{Decimal(str(cell.value)):0{len(zeros[0])}.{len(zeros[1] or '')}f}"
-            if bare_number != padded_number and float(padded_number) == cell.value:
-                contents.other_spellings[derive_slug(padded_number)] = derive_slug(bare_number)
-                if contents.system_names.find(bare_number) and not contents.system_names.find(padded_number):
-                    return bare_number
-                return padded_number
-    return cell.value
+        text = stored_text and _clean_cell(format_cell(cell.value, cell.number_format))
+    if text and text != stored_text:
+        contents.other_spellings[derive_slug(text)] = derive_slug(stored_text)
+    return text
 
 
 def _load_workbook(content: bytes) -> Any:

@@ -18,9 +18,9 @@ from tests.sheets import SOURCE_CALLS, plan_sheet, save_sheet
 
 pytestmark = pytest.mark.quick
 
-SHEET = "Source,Target,Protocol,Status\nLedger,Bank,SFTP PGP,Live\nKiosk,Prices,REST,*Paused*\n"
+SHEET = "Source,Target,Protocol,Status\nLedger,Bank,EDIFACT,Live\nKiosk,Prices,REST,*Paused*\n"
 FIRST_ROW = f"{uploads.PASTED}, line 1"
-CORRECTED = SHEET.replace("SFTP PGP", "file")
+CORRECTED = SHEET.replace("EDIFACT", "file")
 
 
 @pytest.mark.slow
@@ -33,10 +33,10 @@ def test_columns_and_values_are_assigned_and_the_rest_becomes_a_note(client, ann
     assert "ledger, bank (sides unknown)" in preview.text
     assert not Integration.objects.exists()
 
-    client.post(url, answers | assign(preview, {"Protocol: SFTP PGP": "file", "REST": "source"}))
+    client.post(url, answers | assign(preview, {"Protocol: EDIFACT": "file", "REST": "source"}))
 
     assert load_roles("ledger-to-bank") == {"bank": "consumer", "ledger": "provider"}
-    assert load_draft("ledger-to-bank").record.notes[0].text == "- Status: Live\n- Protocol: SFTP PGP"
+    assert load_draft("ledger-to-bank").record.notes[0].text == "- Status: Live\n- Protocol: EDIFACT"
     assert load_draft("kiosk-to-prices").record.notes[0].text == r"- Status: \*Paused\*"
 
 
