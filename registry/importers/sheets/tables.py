@@ -32,6 +32,7 @@ MAX_TITLE_ROWS = 30
 SEPARATORS = ",;\t|"
 OLD_EXCEL = b"\xd0\xcf\x11\xe0"
 TOO_LARGE_FIX = "Copy the systems and integrations to a new file."
+RESAVE_FIX = "Save it as an ordinary .xlsx workbook, or as CSV."
 _RANGE = re.compile(rb"""\bref\s*=\s*["']([^"']*:[^"']*)["']""")
 _SPANNING = re.compile(rb"<(?:\w+:)?(?:mergeCell|hyperlink)\s[^<>]*")
 _THREAD_PREFACE = re.compile(r"^\[Threaded comment\].*?Comment:", re.DOTALL)
@@ -93,7 +94,8 @@ def _read_csv_rows(text: str, file: str) -> Iterator[tuple[FilePosition, list[st
 
 def _read_sheets(content: bytes, file: str, contents: SheetContents) -> Iterator[Table]:
     cells_left = 10 * MAX_CELLS
-    for sheet in _load_workbook(content).worksheets:
+    # openpyxl finds no sheets in the format Strict Open XML.
+    for sheet in _load_workbook(content).worksheets or refuse("has no sheet that can be read", RESAVE_FIX):
         place = FilePosition(file, f"sheet {_clean_cell(sheet.title)}")
         if sheet.sheet_state != "visible":
             contents.note(place, "Hidden sheets are not imported.")
@@ -145,7 +147,7 @@ def _load_workbook(content: bytes) -> Any:
     except InvalidRecord:
         raise
     except Exception:  # openpyxl passes on the errors of all its parsers.
-        refuse("is not an Excel workbook, or is damaged", "Save it as .xlsx or CSV.")
+        refuse("is not an Excel workbook, or is damaged", RESAVE_FIX)
 
 
 def _check_cells(parts: Mapping[str, bytes]) -> None:

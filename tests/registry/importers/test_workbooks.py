@@ -4,6 +4,10 @@ import datetime
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
+from registry.document.sheet_editor import SheetEditor
+from registry.importers import sheets as sheet_importer
+from registry.importers.reading import archives
 from tests.sheets import read_sheet, write_workbook
 
 HEADER = ["Name", "Consumer", "Provider", "Protocol", "Read timeout"]
@@ -127,6 +131,21 @@ def test_a_further_sheet_gives_systems_only_if_it_says_so(name, heading, is_take
 )
 def test_a_cell_is_unambiguous_where_its_format_is_not(cell, text):
     assert get_note(read({"List": [[*HEADER[:4], "Other"], [*ROW[:4], cell]]})) == f"- Other: {text}"
+
+
+def test_a_sheet_that_is_named_after_an_own_environment_is_words():
+    workbook = write_workbook({"Blue Lab list": [HEADER, ROW]})
+    contents = sheet_importer.read(workbook, "a.xlsx", {}, {}, {}, {}, SheetEditor({"blue-lab": "Blue Lab"}))
+    assert "words:Sheet name" in contents.assignments.questions
+
+
+def test_a_workbook_in_strict_open_xml_has_to_be_saved_anew():
+    parts = dict(archives.unpack(write_workbook({"List": [HEADER, ROW]})))
+    usual = b"http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+    strict = b"http://purl.oclc.org/ooxml/officeDocument/relationships"
+    parts["xl/workbook.xml"] = parts["xl/workbook.xml"].replace(usual, strict)
+    with pytest.raises(InvalidRecord, match="has no sheet that can be read"):
+        read_sheet(archives.pack(parts.items()), "a.xlsx")
 
 
 def test_an_error_in_a_cell_that_names_nothing_is_kept_as_a_note():
