@@ -269,7 +269,9 @@ class _Converter(MarkdownConverter):
     def convert_pre(self, element: Tag, text: str, parent_tags: Any) -> str:
         if "table" in parent_tags:
             return f"\n{self.escape(text, ())}\n"
-        return str(super().convert_pre(element, text, parent_tags))  # type: ignore[misc]
+        fenced = str(super().convert_pre(element, text, parent_tags))  # type: ignore[misc]
+        more_ticks = "`" * (max(map(len, re.findall("`{3,}", text)), default=2) - 2)
+        return fenced and f"\n\n{more_ticks}{fenced.strip()}{more_ticks}\n\n"
 
     def convert_td(self, element: Tag, text: str, parent_tags: Any) -> str:
         lines = (line.rstrip() for line in text.strip(" \n").split("\n") if line.strip())
