@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from registry.design.definitions.paths import PARAMETER
 from registry.design.merge import Conflict, Side
 from registry.design.record import DesignRecord, addresses, documents, labels, pointers
 from registry.design.record.base import Part, holds_parts
@@ -81,6 +82,8 @@ class Merger:
                 continue
             if name == "policy" and isinstance(current, Contract):
                 sides = _align_policies((current, old, new), merged["operations"])
+            if name == "parameters" and isinstance(current, Operation):
+                sides = [_rename_parameters(operation, merged["path"]) for operation in (current, old, new)]
             title = info.title or labels.format_field(name)
             merged[name] = self._merge_value(sides, pointers.join(pointer, name), f"{label} › {title}".lstrip(" ›"))
         return current.model_copy(update=merged)
@@ -159,6 +162,18 @@ def _pair_with_new(
         if index not in positions and position not in paired:
             positions[index] = position
     return positions
+
+
+def _rename_parameters(operation: Any, path: str | None) -> tuple[Part, ...]:
+    """Return the operation's parameters with the names that their places have in `path`."""
+    old_names, names = (PARAMETER.findall(text or "") for text in (operation.path, path))
+    gone, added = [name for name in old_names if name not in names], [name for name in names if name not in old_names]
+    new_names = dict(zip(gone, added, strict=True)) if len(gone) == len(added) else {}
+    parameters = []
+    for parameter in operation.parameters:
+        new_name = new_names.get(parameter.name) if parameter.location == "path" else None
+        parameters.append(parameter.model_copy(update={"name": new_name}) if new_name else parameter)
+    return tuple(parameters)
 
 
 def _align_policies(contracts: Sequence[Any], operations: Sequence[Operation]) -> list[Any]:
