@@ -7,6 +7,8 @@ from urllib.parse import quote
 from django import template
 from django.urls import reverse
 
+from registry.design.record import DesignRecord
+from registry.importers import text_settings
 from registry.importers.base import Note
 from registry.models import Integration, Upload
 from registry.support.value_text import as_text
@@ -22,6 +24,14 @@ def source_line_url(upload: Upload, note: Note, integration: Integration | None)
     file = f"&file={quote(note.file)}" if note.file else ""
     draft = f"&draft={integration.slug}" if integration else ""
     return f"{reverse('import-source', args=[upload.key])}?line={note.line}{file}{draft}#L{note.line}"
+
+
+@register.simple_tag
+def describe_text_settings(before: DesignRecord | None, record: DesignRecord) -> str:
+    """Return a sentence about the settings that the notes which are new in `record` only have as text, or ""."""
+    new_notes = tuple(note for note in record.notes if not before or note not in before.notes)
+    quotations = text_settings.list_text_settings(record.model_copy(update={"notes": new_notes}))
+    return text_settings.describe_text_settings(quotations) if quotations else ""
 
 
 @register.filter

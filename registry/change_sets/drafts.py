@@ -11,10 +11,10 @@ from registry.design.change_sets import unstated
 from registry.design.change_sets.edits import DoesNotFit
 from registry.design.change_sets.stored import Preview
 from registry.design.change_sets.summaries import summarize
-from registry.design.phrases import format_count, join_words, keep_first
+from registry.design.phrases import join_words
 from registry.design.record.findings import Finding, Severity
 from registry.design.writing import essentials
-from registry.importers.text_settings import list_text_settings
+from registry.importers.text_settings import describe_text_settings, list_text_settings
 from registry.models import ChangeSetEntry, Integration, Person, Revision, locks
 from registry.review import obstacles
 from registry.support.errors import Conflict
@@ -23,7 +23,6 @@ from registry.support.validation import truncate
 DEFAULT_TITLE = "Drafts for review"
 MAX_SHOWN_ERRORS = 5
 MAX_NOTE_LENGTH = 2_000
-MAX_SHOWN_SETTINGS = 3
 
 
 def preview(entry: ChangeSetEntry, *, by: Person, answers: dict[str, Any] | None = None) -> None:
@@ -86,17 +85,10 @@ def _check(entry: ChangeSetEntry, draft: Revision, by: Person) -> None:
         "hint_count": sum(finding.severity == Severity.HINT for finding in findings),
     }
     if quotations := list_text_settings(record):
-        entry.preview["text_settings"] = _describe_text_settings(quotations)
+        entry.preview["text_settings"] = describe_text_settings(quotations)
     colleagues = draft.contributions.exclude(person=by).select_related("person").order_by("pk")
     if names := [contribution.person.name for contribution in colleagues]:
         entry.preview["doubts"] = [f"Edited by {join_words(names)}."]
-
-
-def _describe_text_settings(quotations: list[str]) -> str:
-    examples = keep_first([f"“{truncate(quotation, 100)}”" for quotation in quotations], MAX_SHOWN_SETTINGS)
-    return (
-        f"{format_count(len(quotations), 'setting')} stayed text, which services don't follow: {join_words(examples)}."
-    )
 
 
 def _list_blanks(draft: Revision, findings: list[Finding]) -> Preview:

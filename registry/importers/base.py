@@ -158,6 +158,8 @@ class ImportResult:
     suggestions: tuple[Suggestion, ...] = ()
     """They are not part of `document`."""
     setting_blocks: tuple[SettingBlock, ...] = ()
+    text_settings: dict[int, str] = field(default_factory=dict)
+    """By line, the settings of a design document that filled no field."""
     spellings: dict[str, str] = field(default_factory=dict)
     """By slug, the names of systems as the file writes them."""
     offers: tuple[Offer, ...] = ()
@@ -203,6 +205,8 @@ class ImportOptions:
     """Headings of a design document to leave out."""
     ticked_lines: Collection[int] = ()
     """The lines whose live values are accepted, although the surrounding text may restrict them."""
+    has_only_contract: bool = True
+    """Whether the draft has one place for the settings of a document that names no contract."""
     find_slugs: Callable[[str, str], list[str]] | None = None
     """Returns the catalog's "systems", "teams" or "environments" that a name may mean."""
 

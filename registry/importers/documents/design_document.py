@@ -20,7 +20,9 @@ from .comments import mask_comments
 from .continued_values import join_continued_values
 from .copied_text import find_copied_blocks
 from .document_builder import NOTHING
-from .headings import parse_bare_heading, place_by_number
+from .headings import find_place, parse_bare_heading, place_by_number
+from .labeled_values import find_labeled_settings, find_pairs
+from .live_settings import quote_line
 from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
 from .phrases import parse_system
@@ -32,6 +34,8 @@ MAX_LENGTH = 2_000_000
 MAX_LINES = 60_000
 MAX_BLOCKS = 60_000
 MAX_HEADINGS_OF_PLAIN_TEXT = 2
+MAX_WORDS_OF_NAME = 4
+ROLES = frozenset(("consumer", "provider"))
 ENDINGS = (".md", ".markdown")
 _GENERATED_DIAGRAM = re.compile(
     r'\n## 2\. Integration Topology Diagram\n\n```mermaid\nflowchart LR\n(?:```|    subgraph .*\n {8}[A-Z]1\[+")'
@@ -57,13 +61,13 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     if is_marked:
         lines[lines.index(EXPORT_MARK)] = ""
     is_export = is_marked or _is_earlier_export(text)
-    blocks = _split(lines)
+    blocks = split_lines(lines)
     written_lines = list(lines)
     is_own = is_export or f"\n{SEAL}" in text
     plain_lines = exported_words.find_plain_lines(lines, blocks) if is_own else {}
     if plain_lines:
         lines = [plain_lines.get(number, line) for number, line in enumerate(lines, 1)]
-        blocks = _split(lines)
+        blocks = split_lines(lines)
     is_template = chapters.follows_template(_list_headings(blocks, with_bare=True), _list_headings(blocks))
     is_template = is_template or is_printed(lines)
     name = chapters.find_name(mask_comments(text[:10_000]).split("\n"), _list_headings(blocks, with_bare=is_template))
@@ -71,14 +75,15 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     if not is_template and len(_list_headings(blocks)) <= MAX_HEADINGS_OF_PLAIN_TEXT:
         text_lines = {block.line for block in blocks if isinstance(block, Text | Pair)}
         lines = list(chapters.mark_bare_headings(lines, text_lines))
-        blocks = _split(lines)
+        blocks = split_lines(lines)
     headings = _list_headings(blocks, with_bare=is_template)
     parts = chapters.list_chapters(headings, len(lines))
     excluded = chapters.find_excluded_lines(parts, len(lines), only=options.only, without=options.without)
     blank_sections = list(blanks.find_untouched_sections(headings, lines)) if is_template and not is_export else []
     excluded.update(*blank_sections)
     selected = [block for block in blocks if block.line not in excluded]
-    reader = _read_fields(lines, selected, options, is_template=is_template, is_export=is_export)
+    labeled = {setting.line: setting.heading.line for setting in find_labeled_settings(selected)}
+    reader = _read_fields(lines, selected, labeled.values(), options, is_template=is_template, is_export=is_export)
     for number in plain_lines.keys() - (reader.taken_lines - reader.left_lines):
         # What fills no field becomes a note as it was written.
         if plain_lines[number]:
@@ -99,6 +104,8 @@ def read(source: str, options: ImportOptions) -> ImportResult:
                 line, ExplicitItem(title=_parse_title(heading), section=section, about=about, text=note_text)
             )
     settings = remaining_text.add_notes(reader, selected, excluded, is_plain=is_plain)
+    text_settings = _report_text_settings(reader, labeled.keys() - excluded - reader.generated_lines)
+    _add_labeled_parties(reader, selected)
     files = pictures.attach_files(reader.document, embedded, options.file, reader.report)
     if options.only:
         reader.report.note_skipped((), "The text outside the selected headings is not imported.")
@@ -116,9 +123,34 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     slugs = set(filter(is_slug, names))
     spellings = {slug: name for name in names if (slug := parse_system(name)) and slug not in slugs}
     title = title or _name_by_file(options)
-    return replace(
-        imported, attachments=files, title=title, suggestions=suggestions, setting_blocks=settings, spellings=spellings
-    )
+    imported = replace(imported, setting_blocks=settings, text_settings=text_settings)
+    return replace(imported, attachments=files, title=title, suggestions=suggestions, spellings=spellings)
+
+
+def _report_text_settings(reader: MarkdownReader, labeled_lines: set[int]) -> dict[int, str]:
+    """Return the settings that the record doesn't have, by line, and report those that aren't reported yet."""
+    live_lines = {live.line for live in reader.live_values}
+    unread_lines = labeled_lines - live_lines - (reader.taken_lines - reader.left_lines)
+    lines = sorted(unread_lines | (live_lines & reader.withheld_lines))
+    for line in sorted(unread_lines.difference(note.line for note in reader.report.left_out)):
+        reader.report.note_left_out((line, ""), "This setting stands under no heading of the template for it.")
+    return {line: quote_line(reader.lines, line) for line in lines}
+
+
+def _add_labeled_parties(reader: MarkdownReader, blocks: Sequence[Block]) -> None:
+    """Without a table of parties, take `Consumer: …` and `Provider: …` from below the title or the overview."""
+    pairs = []
+    for heading, pair in find_pairs(blocks, ROLES.__contains__):
+        if not heading.line or heading == reader.title or find_place(heading.title) == "overview":
+            pairs.append(pair)
+    systems = {pair.label.lower(): parse_system(strip_markdown(pair.value)) for pair in pairs}
+    are_names = all(systems.values()) and all(len(pair.value.split()) <= MAX_WORDS_OF_NAME for pair in pairs)
+    if reader.document.get("parties") or len(pairs) != len(ROLES) or systems.keys() != ROLES or not are_names:
+        return
+    reader.document["parties"] = [{"role": role, "system": system} for role, system in systems.items()]
+    for pair in pairs:
+        reader.values_by_line.append((pair.line, "system", systems[pair.label.lower()]))
+        reader.note_taken(pair.line, "parties", f"{pair.label}: {strip_markdown(pair.value)}")
 
 
 def _name_by_file(options: ImportOptions) -> str:
@@ -127,7 +159,7 @@ def _name_by_file(options: ImportOptions) -> str:
     return stem.strip()[:200] if ending else ""
 
 
-def _split(lines: Sequence[str]) -> list[Block]:
+def split_lines(lines: Sequence[str]) -> list[Block]:
     text = mask_comments("\n".join(lines))
     find_extra = functools.partial(find_copied_blocks, system_names=list_system_names(text))
     blocks = list(itertools.islice(split_blocks(text, find_extra), MAX_BLOCKS + 1))
@@ -148,27 +180,39 @@ def _list_headings(blocks: Sequence[Block], *, with_bare: bool = False) -> list[
 
 
 def _read_fields(
-    lines: Sequence[str], blocks: Sequence[Block], options: ImportOptions, *, is_template: bool, is_export: bool
+    lines: Sequence[str],
+    blocks: Sequence[Block],
+    setting_headings: Collection[int],
+    options: ImportOptions,
+    *,
+    is_template: bool,
+    is_export: bool,
 ) -> MarkdownReader:
     """Return a reader that has read the blocks. If lines proved doubtful, it is a second one that skips them."""
 
-    def read_without(doubtful_lines: Collection[int]) -> MarkdownReader:
+    def read_blocks(chosen: Sequence[Block], only_name: str = "", doubtful: Collection[int] = ()) -> MarkdownReader:
         reworded = place_by_number(headings) if is_template else {}
         reader = reader_class(
             lines, reworded, chapters.find_title(headings), is_template=is_template, is_export=is_export
         )
         reader.options = options
         reader.name = chapters.find_front_matter_title(lines) or reader.name
-        reader.doubtful_lines.update(doubtful_lines)
-        for block in joined_blocks:
+        reader.only_contract = {"name": only_name, "policy": {}} if only_name else {}
+        reader.setting_headings.update(setting_headings)
+        reader.doubtful_lines.update(doubtful)
+        for block in chosen:
             reader.read_block(block)
         return reader
 
     reader_class = PrintedReader if is_printed(lines) else MarkdownReader
     headings = _list_headings(blocks)
+    outline = read_blocks(_list_headings(blocks, with_bare=is_template))
+    names = [contract["name"] for contract in outline.document.get("contracts", ())] or [to_slug(outline.name) or "api"]
+    is_certain = len(names) == 1 and not outline.offered_names and (outline.contract_level or options.has_only_contract)
+    only_name = names[0] if is_certain else ""
     joined_blocks = list(join_continued_values(blocks))
-    first_reader = read_without(())
-    return read_without(first_reader.doubtful_lines) if first_reader.doubtful_lines else first_reader
+    reader = read_blocks(joined_blocks, only_name)
+    return read_blocks(joined_blocks, only_name, reader.doubtful_lines) if reader.doubtful_lines else reader
 
 
 def _parse_title(heading: str) -> str | None:

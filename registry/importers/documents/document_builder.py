@@ -69,6 +69,8 @@ class DocumentBuilder:
         """Lines of which something filled no field."""
         self.doubtful_lines: set[int] = set()
         """Lines that contradict each other, and tables that only resemble the template's."""
+        self.withheld_lines: set[int] = set()
+        """Lines whose values were read, but have no tick or are invalid."""
         self.remainders: dict[int, str] = {}
         """What a note has in place of a diagram's line."""
         self.own_windows: dict[int, str] = {}
@@ -97,6 +99,11 @@ class DocumentBuilder:
         self.response: Values | None = None
         self.policy: Values = {}
 
+    @property
+    def expects_fields(self) -> bool:
+        """A document of another structure only has a contract within one of the template's blocks of settings."""
+        return self.is_template or bool(self.contract)
+
     def note_taken(self, line: int, target: str, text: str) -> None:
         self.taken_lines.add(line)
         self.report.note_taken((line, self.heading), target, text)
@@ -106,7 +113,7 @@ class DocumentBuilder:
 
     def note_left_out(self, line: int, text: str) -> None:
         """Keep a line for a note. It is only reported where the template leads one to expect a field."""
-        is_expected = self.is_template and self.place != "other"
+        is_expected = self.expects_fields and self.place != "other"
         source = self.lines[line - 1]
         is_unchanged = is_expected and is_template_text(source)
         if MARK in text:
@@ -141,7 +148,7 @@ class DocumentBuilder:
 
         In an export, TBD is what someone has typed into that field.
         """
-        return self.is_template and not self.is_export and is_blank(raw)
+        return self.expects_fields and not self.is_export and is_blank(raw)
 
     def add_note(self, line: int, note: Values) -> None:
         self.document.setdefault("notes", []).append(note)
@@ -174,6 +181,7 @@ class DocumentBuilder:
     def withhold(self, live: LiveValue) -> None:
         """Take a line's live values out of the record, and keep the line as text."""
         self.left_lines.add(live.line)
+        self.withheld_lines.add(live.line)
         for field in live.values:
             value = live.holder.pop(field, None)
             if field == "path" and value and "method" in live.holder and not self.is_export:
@@ -187,6 +195,7 @@ class DocumentBuilder:
         for line, field, value in self.values_by_line:
             if field not in DERIVED_FIELDS and not valid_values.issuperset(_iter_values({field: value})):
                 self.left_lines.add(line)
+                self.withheld_lines.add(line)
         used_lines = self.taken_lines - self.left_lines
         for frame in self.frames:
             if used_lines.issuperset(frame.content) and self.left_lines.isdisjoint(frame.lines):
@@ -256,7 +265,7 @@ class DocumentBuilder:
         if values is None:
             return
         if target in LIVE_PARTS and not self.contract:
-            self.note_left_out(line, f"{label} belongs to no contract.")
+            self.note_left_out(line, f"{label} belongs to no certain contract.")
             return
         if target:
             self.store(line, self.resolve_part(target), values)

@@ -13,7 +13,6 @@ from ..base import Setting, SettingBlock
 from .blocks import to_plain_text
 from .comments import locate_comments
 from .document_builder import LiveValue
-from .headings import PLAIN_POLICY_TITLE
 from .leftovers import PlacedHeading
 from .markdown import MarkdownReader
 from .remarks import is_labeled_fact
@@ -34,7 +33,7 @@ def settle_live_values(reader: MarkdownReader, excluded: Collection[int]) -> Ite
     for place in reader.places:
         for line in () if place.is_structure else place.word_lines:
             for subject in list_mentions(reader.lines[line - 1]):
-                mentions[place.contract, subject].append(line)
+                mentions[place.contract or reader.only_contract.get("name", ""), subject].append(line)
     blocks: dict[PlacedHeading, list[LiveValue]] = defaultdict(list)
     for live in reader.live_values:
         blocks[live.place].append(live)
@@ -72,8 +71,6 @@ def _collect_words(reader: MarkdownReader, excluded: Collection[int]) -> None:
     place = None
     for line, text in enumerate(reader.lines, 1):
         place = places.get(line, place)
-        if line in places and PLAIN_POLICY_TITLE.fullmatch(places[line].title):
-            continue
         if place not in policy_places and line not in comments and is_labeled_fact(text):
             continue
         has_words = _WORDS.match(text) or (line in reader.left_lines and text.strip("`~ "))
@@ -98,17 +95,17 @@ def _list_words_around(place: PlacedHeading) -> list[int]:
 def _build_block(
     lines: Sequence[str], place: PlacedHeading, values: list[LiveValue], word_lines: list[int]
 ) -> SettingBlock:
-    settings = {live.line: Setting(live.line, [], _quote(lines, live.line)) for live in values}
+    settings = {live.line: Setting(live.line, [], quote_line(lines, live.line)) for live in values}
     for live in values:
         settings[live.line].values.extend(live.values.items())
-    words = [Setting(line, [], _quote(lines, line)) for line in word_lines if line not in settings]
+    words = [Setting(line, [], quote_line(lines, line)) for line in word_lines if line not in settings]
     if words[MAX_QUOTATIONS:]:
         words[MAX_QUOTATIONS:] = [Setting(words[MAX_QUOTATIONS].line, [], "… and more: see the file.")]
     rows = sorted([*settings.values(), *words])
     return SettingBlock(place.title, [*settings.values()], rows, tuple(word_lines), ".policy." in values[0].pointer)
 
 
-def _quote(lines: Sequence[str], line: int) -> str:
+def quote_line(lines: Sequence[str], line: int) -> str:
     """Return a line for the preview. One that is too long for `to_plain_text` keeps its Markdown."""
     text = lines[line - 1].strip("#| ")
     return text[:10_000] if len(text) > 1_000 else to_plain_text(text)

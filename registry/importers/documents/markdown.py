@@ -72,7 +72,12 @@ class MarkdownReader(TableReader):
         self.caption = ""
         """The last label without a value, such as `Request body:`, which says what the next block is."""
         self.caption_line = 0
-        self.contract_level = 0
+        self.contract_level = self.contract_line = 0
+        self.is_below_contract = False
+        self.only_contract: Values = {}
+        """It takes the settings that stand outside a contract's heading. Empty if there may be several contracts."""
+        self.setting_headings: set[int] = set()
+        """The lines of the headings that have a labelled setting directly below them."""
         self.saga_diagram: Fence | None = None
         self.offered_names: dict[int, str] = {}
         """By line, the contracts whose heading is struck or too long for a name. They may be retired."""
@@ -93,6 +98,9 @@ class MarkdownReader(TableReader):
         for response, first in self.further_responses:
             response.update(first | response)
         document: Values = drop_empty(self.document)
+        is_idle = not self.contract_level and not any(live.place.contract for live in self.live_values)
+        if is_idle and document.get("contracts") == [{"name": self.only_contract.get("name")}]:
+            del document["contracts"]
         for contract in document.get("contracts", []):
             _resolve_delays(contract.get("policy", {}).get("retry", {}))
         if self.saga_diagram:
@@ -133,24 +141,33 @@ class MarkdownReader(TableReader):
     # Headings
 
     def read_heading(self, block: Heading) -> None:
+        if not self.contract_level:
+            self.contract = {}
+        self.is_below_contract &= block.level >= self.contract_level
         self._enter_place(block)
-        is_known = self.is_template and self.place != "other"
+        self._choose_contract(block)
+        is_known = self.expects_fields and self.place != "other"
         while self.enclosing_places and self.enclosing_places[-1].level >= block.level:
             self.enclosing_places.pop()
         outer_section = self.enclosing_places[-1].section if self.enclosing_places else None
         section = get_section(self.place) if is_known else outer_section
         title = to_plain_text(self.lines[block.line - 1].lstrip("# ")) if MARK in block.title else format_title(block)
-        self.condition = self._find_condition(title)
+        self.condition = title if self.place in POLICY_PLACES and CONDITION.search(title) else ""
         is_plain = is_template_text(title) or bool(PLAIN_POLICY_TITLE.fullmatch(title.removeprefix(block.number)))
         if is_known and is_plain:
             title = re.sub(r"^[\d. ]+| \(if .*", "", title)
         if self.place in POLICY_PLACES:
             # A heading such as "Rejected" has to stay with the text below it.
             title = " › ".join([*(outer.title for outer in self.enclosing_places if not outer.is_structure), title])
-        if is_known and section == "contracts" and block.level > 3 and self.contract.get("name"):
+        if is_known and section == "contracts" and block.level > 3 and self.contract_line and self.contract.get("name"):
             title = f"{self.contract['name']}: {title}"
         place = PlacedHeading(block.line, block.level, title, section, is_known or block == self.title)
         place.outer = tuple(self.enclosing_places)
+        for outer in place.outer if section == "contracts" and is_known else ():
+            # A heading such as "Test Environments" is the template's, but says something about settings below it.
+            is_title = GENERIC_TITLE.match(outer.title) or (self.title and outer.line == self.title.line)
+            if outer.is_structure and outer.section != section and outer.line > self.contract_line and not is_title:
+                place.word_lines.append(outer.line)
         if self.places and self.places[-1].level <= block.level:
             self.places[-1].neighbors.append(place)
         if self.places and self.places[-1].level == block.level:
@@ -178,19 +195,18 @@ class MarkdownReader(TableReader):
             return not NOTHING.fullmatch(named[2]) and has_extra_words(named[2])
         return not self.is_export and self.place == "contract" and has_extra_words(title)
 
-    def _find_condition(self, title: str) -> str:
-        """Return the heading that restricts the policy below this one, or "".
-
-        An unknown heading beside that of the contract may begin another contract.
-        """
-        if self.place not in POLICY_PLACES:
-            return ""
-        for outer in self.enclosing_places:
-            if not outer.is_structure and (outer.level == self.contract_level or CONDITION.search(outer.title)):
-                return outer.title
-        if CONDITION.search(title):
-            return title
-        return ""
+    def _choose_contract(self, block: Heading) -> None:
+        """Outside a contract's heading, a block of settings belongs to the only contract, or else to none."""
+        has_settings = self.place in (*POLICY_PLACES, "errors", "base urls")
+        if not self.is_template:
+            has_settings = self.place in POLICY_PLACES and block.line in self.setting_headings
+        if self.is_below_contract or not has_settings:
+            return
+        self.contract = self.only_contract
+        if self.contract:
+            self.policy = self.contract["policy"]
+            self.document["contracts"] = [self.contract]
+            self.note_taken(block.line, "", f"Section {block.title[:100]}")
 
     def _enter_place(self, block: Heading) -> None:
         """Set `place` to the section that the heading begins, or to "other"."""
@@ -249,8 +265,12 @@ class MarkdownReader(TableReader):
     def _begin_contract(self, block: Heading, item: Values, text: str | None) -> None:
         self.contract, self.operation, self.frame, self.response = {}, {}, {}, None
         self.policy = item["policy"] = {}
-        self.contract_level = block.level
+        self.contract_level, self.contract_line, self.is_below_contract = block.level, block.line, True
         self.place = "contract"
+        if self.only_contract:
+            self.contract, self.policy = self.only_contract, self.only_contract["policy"]
+            self.document["contracts"] = [self.contract]
+            return
         name = parse_name(text)
         if text and not name:
             name = self.offered_names[block.line] = derive_slug(text) or "api"

@@ -72,7 +72,7 @@ class TableReader(DocumentBuilder, ABC):
         return self.find_shared_rule(label) is not None or (label, self.place) == ("endpoint", "contract")
 
     def read_table(self, block: Table) -> None:
-        if block.line in self.doubtful_lines and not self.is_template:
+        if block.line in self.doubtful_lines and not self.expects_fields:
             return
         head = tuple(to_template_columns(self.place, block.head))
         place = TABLES_BY_FIRST_COLUMN.get(head[0], self.place) if head and self.place == "contract" else self.place
@@ -96,7 +96,7 @@ class TableReader(DocumentBuilder, ABC):
         if not self.generated_lines.isdisjoint((block.line, *row_lines)):
             self.generated_lines.update(head_lines, row_lines)
         self.frames.append(Frame(head_lines, row_lines))
-        if not self.is_template and not self.left_lines.isdisjoint(row_lines):
+        if not self.expects_fields and not self.left_lines.isdisjoint(row_lines):
             self.doubtful_lines.add(block.line)
 
     def _leave_table(self, block: Table, reason: str) -> None:
@@ -118,7 +118,7 @@ class TableReader(DocumentBuilder, ABC):
     # Labels and values
 
     def _has_labels(self, block: Table) -> bool:
-        if not self.is_template or len(block.head) < 2:
+        if not self.expects_fields or len(block.head) < 2:
             return False
         if self.place in ROWS:
             return bool(self.contract)

@@ -40,5 +40,7 @@ def test_exactly_the_unticked_settings_are_listed(section):
 def test_a_setting_that_was_entered_or_whose_block_is_gone_is_not_listed():
     document = import_section(SECTIONS[0]).document
     document["contracts"][0]["policy"] = {"retry": {"max_retries": 0}}
+    assert len(list_text_settings(documents.parse(document))) == 2
+    document["contracts"][0]["policy"] = {"retry": {"max_retries": 1}}
     assert list_text_settings(documents.parse(document)) == ["- Strategy: Exponential backoff with jitter"]
     assert list_text_settings(documents.parse({"notes": document["notes"]})) == []

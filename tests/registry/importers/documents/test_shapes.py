@@ -105,7 +105,6 @@ def test_a_word_that_is_added_anywhere_is_kept():
         "#### Retry Policy in staging\n\nMax retries: 5",
         "#### Retry Policy\n\n| Setting | Staging | Production |\n|--|--|--|\n| Max retries | 5 | 0 |",
         "#### Retry Policy\n\nTimeout per attempt: 30",
-        "### Payouts\n\n#### Retry Policy\n\nMax retries: 5",
         "#### Timeouts\n\nIn staging we use these values.\n\nRead timeout: 9s",
         "#### Timeouts\n\n```java\n// old values\nRead timeout: 1s\n```",
         "#### Timeouts\n\n| Read timeout | 30s | 5s |\n|--|--|--|",
@@ -191,3 +190,8 @@ def test_the_accounting_finds_what_a_conversion_has_dropped():
     page = "<nav>Home</nav><p>Cards</p><p hidden>Secret</p><p>Never twice</p>"
     assert find_missing_texts(page, "Cards", ["Hidden text: “Secret”"]) == ["Never twice"]
     assert "Stray cell" in str(import_file("<table><td>Stray cell</td><tr><td>a</td></tr></table>", "a.html").document)
+
+
+def test_code_with_a_fence_of_its_own_ends_where_it_ends():
+    imported = import_file("<h1>Page</h1><pre>Write:\n```\nrun</pre><h2>Scope</h2><p>Cards</p>", "a.html")
+    assert map_notes(imported) == {"Page": "````\nWrite:\n```\nrun\n````", "Scope": "Cards"}
