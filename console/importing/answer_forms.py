@@ -94,4 +94,4 @@ def read_answers(post: QueryDict) -> Answers:
         for name, value in post.items()
         if name.startswith("take:")
     }
-    return Answers(**values, is_split="split" in post, take=take)
+    return Answers(**values, is_split="split" in post, takes_all="whole" in post, take=take)

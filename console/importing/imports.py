@@ -40,6 +40,7 @@ from registry.design.record.pointers import format_key_step
 from registry.design.rules import check, merge_equal_findings
 from registry.design.rules.texts import unread_text
 from registry.document.blocks.listing import build_tree
+from registry.importers.text_settings import describe_text_settings
 from registry.importing import applying, document_landings, operation_ticks, plans, proposals
 from registry.importing.answers import Answers
 from registry.importing.plans import ImportPlan
@@ -55,7 +56,6 @@ LINES_AFTER = 60
 STALE = "Someone saved this draft in the meantime. This is the updated preview. Confirm again."
 DISAGREES = "Where you kept the draft's values, the design record and the API description now disagree."
 UNREAD = "Some text about settings was not understood. It is quoted in the margin: enter those values yourself."
-UNTICKED = "Values that you didn't tick are only kept as text. Services don't apply them."
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,8 +131,12 @@ def _create_integration(request: PageRequest, preview: ImportPlan) -> HttpRespon
         return _render_preview(request, preview, None, notice=f"{error.message} {error.fix}")
     except Invalid as error:
         field_problems = {problem.path.split(".")[0]: problem for problem in error.problems}
+        if "name" in field_problems and not preview.answers.slug:
+            # The slug was derived from that name.
+            field_problems.pop("slug", None)
         return _render_preview(request, preview, None, wrong=field_problems)
     first_answers.forget(request, preview.upload)
+    _warn_of_text_settings(request, preview)
     if preview.answers.is_split and preview.answers.only:
         names = join_words([created.name for created in (integration, *others)])
         messages.success(request, f"Drafts were created from {preview.upload.filename}: {names}.")
@@ -141,9 +145,6 @@ def _create_integration(request: PageRequest, preview: ImportPlan) -> HttpRespon
     errors = [finding for finding in findings if finding.severity == Severity.ERROR]
     created = f"Draft 0.1 of {integration.name} was created from {preview.upload.filename}."
     unread = [finding for finding in findings if finding.code in unread_text.CODES]
-    if preview.has_unticked_settings and not errors:
-        messages.warning(request, f"{created} {UNTICKED}")
-        return redirect("design", integration.slug)
     if unread and not errors:
         messages.warning(request, f"{created} {UNREAD}")
         return redirect(build_field_url(integration, unread[0].path))
@@ -152,6 +153,11 @@ def _create_integration(request: PageRequest, preview: ImportPlan) -> HttpRespon
         return redirect(build_field_url(integration, errors[0].path))
     messages.success(request, created)
     return redirect("design", integration.slug)
+
+
+def _warn_of_text_settings(request: PageRequest, preview: ImportPlan) -> None:
+    if quotations := preview.parsed.text_settings.values():
+        messages.warning(request, describe_text_settings(quotations))
 
 
 # --- into a draft -----------------------------------------------------------------------------------------------------
@@ -202,6 +208,7 @@ def _save_import(request: PageRequest, preview: ImportPlan, draft: Revision) -> 
         return _render_preview(request, preview, draft, notice=notice)
     except DomainError as error:
         return _render_preview(request, preview, draft, notice=f"{error.message} {error.fix}")
+    _warn_of_text_settings(request, preview)
     if has_description and any(preview.answers.take.get(conflict.path) != "theirs" for conflict in preview.conflicts):
         messages.warning(request, DISAGREES)
     if has_description and not changes:
@@ -336,7 +343,7 @@ def _render_preview(request: PageRequest, preview: ImportPlan, draft: Revision |
         "new_systems": new_systems,
         "team_questions": questions.list_team_questions(preview, new_systems.values(), by=get_user(request)),
         "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
-        "choice": operation_ticks.build_choice(preview.parsed, preview.answers.only),
+        "choice": operation_ticks.build_choice(preview.parsed, preview.answers.only, had_ticks=preview.had_ticks),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)
 

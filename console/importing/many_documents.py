@@ -86,6 +86,8 @@ class Row:
     differences: list[tuple[str, Conflict, bool]] = field(default_factory=list)
     """Each with its key, and whether the document's value is ticked."""
     party_remarks: list[str] = field(default_factory=list)
+    text_settings: list[str] = field(default_factory=list)
+    """The settings that stay text in any case."""
 
     @property
     def is_new(self) -> bool:
@@ -231,6 +233,7 @@ def _build_rows(
             continue
         row.texts = {name: typed.get(f"{name}-{row.number}", text) for name, text in proposals[row.path].items()}
         row.blanks = blanks.build_blanks(outlines[row.path].open_choices, row.number, typed)
+        row.text_settings = outlines[row.path].text_settings
         row.is_ticked = f"name-{row.number}" not in typed or f"take-{row.number}" in typed
         row.settings_apply = f"settings-{row.number}" in typed or "tick-settings" in typed
     if outlines:
@@ -271,7 +274,7 @@ def _compare_with_drafts(batch: Batch, rows: list[Row], typed: Mapping[str, str]
             continue
         try:
             draft = document_landings.find_draft(row.target, by=by)
-            imported, _ = batch.read_with_settings(row.path, settings_apply=row.settings_apply)
+            imported = batch.read(row.path, settings_apply=row.settings_apply, draft=draft.record)
             landing = document_landings.plan_landing(batch, row.path, imported, draft, slugs=slugs)
         except Invalid as error:
             row.problems = [document_drafts.describe_problem(problem) for problem in error.problems]
@@ -279,6 +282,7 @@ def _compare_with_drafts(batch: Batch, rows: list[Row], typed: Mapping[str, str]
         taken = _read_taken(row.number, typed)
         row.differences = [(key, conflict, key in taken) for key, conflict in landing.differences.items()]
         row.party_remarks = landing.party_remarks
+        row.text_settings = document_batches.list_text_settings(imported)
 
 
 def _read_taken(number: int, typed: Mapping[str, str]) -> list[str]:

@@ -46,6 +46,8 @@ class Answers:
     """The file of an archive to start from."""
     only: tuple[str, ...] = ()
     """The ticked operations, tags, channels or headings. Empty for the whole file."""
+    takes_all: bool = False
+    """Whether the whole file was chosen, in place of the last import's ticks."""
     without: tuple[str, ...] = ()
     """The headings of a design document to leave out."""
     is_split: bool = False

@@ -63,6 +63,8 @@ def _require_settled(plan: ImportPlan) -> None:
     if plan.has_too_many:
         fix = f"Tick what this integration uses: a contract takes up to {MAX_LIST_LENGTH} operations."
         raise Unsettled("Nothing was saved.", fix)
+    if plan.needs_choice:
+        raise Unsettled("Nothing was saved.", "Tick what this integration uses, or choose the whole file.")
     if plan.contradictions:
         raise Unsettled("Nothing was saved: a ticked suggestion contradicts another value.", "Untick one of them.")
     if "" in plan.answers.spellings:

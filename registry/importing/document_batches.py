@@ -2,7 +2,7 @@
 
 import re
 import time
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache as memoize
 
@@ -13,7 +13,7 @@ from registry.access import permissions, withholding
 from registry.authoring import uploads
 from registry.catalog.catalog_names import find_slugs
 from registry.design.phrases import keep_first
-from registry.design.record import documents
+from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing import essentials
 from registry.importers import Folder, ImportOptions, ImportResult, many_documents
@@ -36,6 +36,8 @@ MAX_QUOTATION_LENGTH = 500
 BEGINNING_LENGTH = 1_000
 MAX_TEXT_LENGTH = 20_000
 _LINK = re.compile(r"\[[^\[\]\n]*+\]\([^()\n]*+\)|<a\s.{0,500}?</a>|(?:https?://|data:)\S+")
+_FRONT_MATTER = re.compile(r"(?s)---\s*\n(.*?)\n(?:---|\.\.\.)")
+_ID_LINE = re.compile(r"(?im)^(?:id|key|(?:integration|interface)(?:[_ -]?id)?) *:(.*)")
 MAX_SECONDS = 40
 """A request stops reading after this time, and the next one goes on. Proxies often wait for a minute."""
 
@@ -59,6 +61,10 @@ class Outline:
     """The names of the essential answers that the document doesn't give."""
     open_settings: dict[int, str] = field(default_factory=dict)
     """By line, the settings that stay text unless a person says that they always apply."""
+    text_settings: list[str] = field(default_factory=list)
+    """The settings that stay text in any case."""
+    stated_ids: str = ""
+    """What its front matter gives as its ID."""
     limiting_words: list[str] = field(default_factory=list)
     """The text that may limit those settings."""
     remarks: list[str] = field(default_factory=list)
@@ -106,24 +112,21 @@ class Batch:
         self.paths = self.documents + others[:MAX_OTHER_FILES]
         self._options = ImportOptions(find_slugs=memoize(find_slugs))
 
-    def read(self, path: str, ticked_lines: Collection[int] = ()) -> ImportResult:
-        """Read a document. `ticked_lines` are the open settings that a person has accepted. Raises Invalid."""
-        options = replace(self._options, ticked_lines=frozenset(ticked_lines))
+    def read(self, path: str, *, settings_apply: bool = False, draft: DesignRecord | None = None) -> ImportResult:
+        """Read a document, with all its open settings or none. `draft` is the one that it fills. Raises Invalid."""
+        options = self._options
+        if draft and (len(draft.contracts) > 1 or (not draft.contracts and (draft.topics or draft.events))):
+            options = replace(options, has_only_contract=False)
         with uploads.convert_errors():
-            return read_main_file(MainFile(self.folder, path), MARKDOWN.name, options)
-
-    def read_with_settings(self, path: str, *, settings_apply: bool) -> tuple[ImportResult, int]:
-        """Read a document, with all its open settings or none. Also return how many stay text. Raises Invalid."""
-        imported = self.read(path)
-        ticked_lines = find_open_settings(imported) if settings_apply else {}
-        if ticked_lines:
-            imported = self.read(path, ticked_lines)
-        # A tick for a contract's heading can bring further settings, which nobody was asked about.
-        return imported, len(find_open_settings(imported).keys() - ticked_lines)
+            imported = read_main_file(MainFile(self.folder, path), MARKDOWN.name, options)
+            if settings_apply and (ticked_lines := frozenset(find_open_settings(imported))):
+                options = replace(options, ticked_lines=ticked_lines)
+                imported = read_main_file(MainFile(self.folder, path), MARKDOWN.name, options)
+        return imported
 
     def load_outlines(self) -> list[Outline | None]:
         """Return an outline for each path, or None if there was no time to read it yet."""
-        prefix = withholding.build_cache_key(f"outlines:{self.upload.pk}:{self.folder.encoding}")
+        prefix = withholding.build_cache_key(f"page-outlines:{self.upload.pk}:{self.folder.encoding}")
         keys = [f"{prefix}:{position}" for position in range(len(self.paths))]
         outlines = cache.get_many(keys)
         deadline = time.monotonic() + MAX_SECONDS
@@ -148,15 +151,19 @@ class Batch:
             problem = error.problems[0]
             return Outline(problem=f"The file {problem.message}. {problem.fix}")
         text = "\n\n".join(note.get("text") or "" for note in imported.document.get("notes", ()))
+        source = self.folder.decode(path)
+        front_matter = _FRONT_MATTER.match(source[:MAX_TEXT_LENGTH])
         return Outline(
             name=imported.title,
             parties=list_parties(imported),
             open_choices=essentials.list_open_choices(documents.parse(imported.document)),
             open_settings=find_open_settings(imported),
+            text_settings=list_text_settings(imported),
+            stated_ids=" | ".join(_ID_LINE.findall(front_matter[1])) if front_matter else "",
             limiting_words=_cut_list(_list_limiting_words(imported)),
             remarks=_cut_list([note.text for note in imported.left_out if note.kind == "left"]),
             beginning=truncate(text.strip(), BEGINNING_LENGTH),
-            text=_LINK.sub("|", self.folder.decode(path))[:MAX_TEXT_LENGTH],
+            text=_LINK.sub("|", source)[:MAX_TEXT_LENGTH],
         )
 
     def find_created(self, landed: Iterable[tuple[str, str]] = ()) -> dict[str, Integration]:
@@ -195,6 +202,13 @@ def find_open_settings(imported: ImportResult) -> dict[int, str]:
         for setting in block.settings if block.needs_ticks else ():
             quotations[setting.line] = truncate(setting.quotation, MAX_QUOTATION_LENGTH)
     return quotations
+
+
+def list_text_settings(imported: ImportResult) -> list[str]:
+    """Return the settings that stay text, apart from those that only wait for a tick."""
+    open_settings = find_open_settings(imported)
+    quotations = [text for line, text in imported.text_settings.items() if line not in open_settings]
+    return [truncate(quotation, MAX_QUOTATION_LENGTH) for quotation in quotations]
 
 
 def _list_limiting_words(imported: ImportResult) -> list[str]:

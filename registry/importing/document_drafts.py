@@ -145,7 +145,7 @@ def create(batch: Batch, row: Row, owners: Owners, *, by: Person) -> LeftAsText:
     name = clean_line("name", row.name)
     systems = {role: clean_line(role, row.systems[role]) for role in ROLES}
     slug = derive_slug(name) or derive_slug(" to ".join(systems.values()))
-    imported, setting_count = batch.read_with_settings(row.path, settings_apply=row.settings_apply)
+    imported = batch.read(row.path, settings_apply=row.settings_apply)
     with transaction.atomic():
         if Integration.objects.filter(Q(slug=slug) | Q(name=name)).exists():
             raise Invalid([Problem("name", "is taken", RENAME)])
@@ -158,7 +158,7 @@ def create(batch: Batch, row: Row, owners: Owners, *, by: Person) -> LeftAsText:
         document = essentials.fill(record, slug, _keep_asked(row.answers, imported))
         source = uploads.Source(row.path, batch.upload.sha256, imported.format, tuple(document))
         integrations.create(name=name, slug=slug, document=document, by=by, source=source)
-    return LeftAsText(settings=setting_count, urls=len(url_remarks))
+    return LeftAsText(settings=len(imported.text_settings), urls=len(url_remarks))
 
 
 @transaction.atomic
@@ -166,12 +166,12 @@ def fill(batch: Batch, row: Row, slugs: Mapping[str, str], *, by: Person) -> Lef
     """Fill the blanks of the row's draft. Raises Invalid."""
     if not row.target:
         raise Invalid([Problem("choice", "is missing", "Choose where the document goes, or untick the file.")])
-    imported, setting_count = batch.read_with_settings(row.path, settings_apply=row.settings_apply)
     _, draft = locks.lock_revision(document_landings.find_draft(row.target, by=by).pk)
+    imported = batch.read(row.path, settings_apply=row.settings_apply, draft=draft.record)
     landing = document_landings.plan_landing(batch, row.path, imported, draft, taken=row.taken, slugs=slugs)
     applying.update_draft(landing.plan, draft, etag=draft.etag, by=by)
     kept_count = len(landing.differences.keys() - row.taken)
-    return LeftAsText(settings=setting_count, urls=landing.url_count, differences=kept_count)
+    return LeftAsText(settings=len(imported.text_settings), urls=landing.url_count, differences=kept_count)
 
 
 def _keep_asked(answers: essentials.Essentials, imported: ImportResult) -> essentials.Essentials:

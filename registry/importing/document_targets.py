@@ -4,7 +4,7 @@ import posixpath
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from registry.access import permissions
 from registry.design.phrases import join_words, keep_first
@@ -86,18 +86,19 @@ def propose_targets(
 def _propose(
     path: str, outline: Outline, systems: Mapping[str, str], targets: Sequence[Target], index: _NameIndex
 ) -> Proposal:
+    """Only an ID or the two systems make a sure match. A name or an ID elsewhere may be a passing mention."""
     titles = {"title": outline.name, "file name": posixpath.splitext(posixpath.basename(path))[0]}
-    for place, title in titles.items():
+    for place, title in (titles | {"front matter": outline.stated_ids}).items():
         if named := index.find(title, ids_only=True):
             return _judge(named, f"its {place} names {{}}")
+    has_pair = len(set(systems.values())) == len(ROLES)
+    if has_pair and (paired := [target for target in targets if target.fits(systems)]):
+        return _judge(paired, "only {} has these two systems" if len(paired) == 1 else "{} have these two systems")
     mentions = {place: index.find(title) for place, title in titles.items()}
     mentions["text"] = index.find(outline.text, is_prose=True)
     for place, named in mentions.items():
         if fitting := [target for target in named if target.fits(systems)]:
-            return _judge(fitting, f"its {place} names {{}}")
-    has_pair = len(set(systems.values())) == len(ROLES)
-    if has_pair and (paired := [target for target in targets if target.fits(systems)]):
-        return _judge(paired, "only {} has these two systems" if len(paired) == 1 else "{} have these two systems")
+            return replace(_judge(fitting, f"its {place} mentions {{}}"), is_question=True)
     if named := mentions["title"] or mentions["file name"]:
         return Proposal(named, f"it names {_name_targets(named)}, but other systems", is_question=True)
     return Proposal((), "no draft of yours has these two systems" if has_pair else "it names no draft of yours")

@@ -56,14 +56,14 @@ class Choice:
         return max(self.total - MAX_LISTED, 0)
 
 
-def build_choice(parsed: ImportResult, ticks: Collection[str]) -> Choice | None:
+def build_choice(parsed: ImportResult, ticks: Collection[str], *, had_ticks: bool) -> Choice | None:
     """Return None if the file leaves nothing to choose."""
     offers = {offer.selector: offer for offer in parsed.offers}
     lost_offers = []
     for tick in ticks if parsed.format == "graphql" else ():
         if tick not in offers:
             lost_offers.append(Offer(selector=tick, name=tick, is_selected=True, group="Not in this file"))
-    if len(offers) + len(lost_offers) < 2:
+    if len(offers) + len(lost_offers) < 2 and not had_ticks:
         return None
     offers_by_title: dict[str, list[Offer]] = {}
     for offer in [*lost_offers, *list(offers.values())[:MAX_LISTED]]:

@@ -12,6 +12,7 @@ from registry.design.record.system_names import SystemNames
 from registry.design.writing.renames import rename_systems
 from registry.importers import ImportResult
 from registry.importers.base_urls import PlacedUrl
+from registry.importers.updates import rename_contract
 from registry.importing import matching
 from registry.importing.answers import Answers
 from registry.support import names
@@ -84,7 +85,10 @@ class Overruling:
             return document
         described = _list_protocols(document)
         if not described:
-            return importers.merge(document, self._build_skeleton(template)).document
+            skeleton = self._build_skeleton(template)
+            if matching.has_one_contract(document) and matching.has_one_contract(skeleton):
+                document = rename_contract(document, skeleton["contracts"][0]["name"])
+            return importers.merge(document, skeleton).document
         if not set(template.protocols or [template.name]) <= set(described):
             titles = join_words([labels.format_choice(protocol) for protocol in described])
             self.differences.append(

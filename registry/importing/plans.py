@@ -57,6 +57,8 @@ class ImportPlan:
     """Sentences on where the file differs from what the person has typed."""
     has_too_many: bool
     """Whether fewer operations have to be chosen. Until then, nothing can be saved."""
+    had_ticks: bool
+    """Whether the last import took only a part of the file. Then the whole file needs a tick of its own."""
 
     @property
     def document(self) -> Values:
@@ -108,11 +110,9 @@ class ImportPlan:
         return team_slugs
 
     @property
-    def has_unticked_settings(self) -> bool:
-        for block in self.parsed.setting_blocks:
-            if block.needs_ticks and any(setting.line not in self.answers.ticked_lines for setting in block.settings):
-                return True
-        return False
+    def needs_choice(self) -> bool:
+        """Whether nothing is chosen, although the last import had chosen some operations."""
+        return self.had_ticks and not self.answers.only and not self.answers.takes_all
 
     @property
     def asks_for_purpose(self) -> bool:
@@ -185,6 +185,7 @@ def plan_import(
     merged, urls = update.document, update.urls
     if before is None:
         urls = overruling.apply_to_contracts(merged, urls)
+    had_ticks = parsed.format != "graphql" and any(stored.options.get("only") for stored in previous)
     return ImportPlan(
         upload=upload,
         answers=answers,
@@ -200,6 +201,7 @@ def plan_import(
         dropped=update.dropped,
         differences=overruling.differences,
         has_too_many=has_too_many,
+        had_ticks=had_ticks and bool(parsed.offers),
     )
 
 

@@ -8,6 +8,7 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.authoring import revisions
 from registry.models import AccessPolicy, Integration, Upload
+from registry.review import submitting
 from registry.set_up import organisation
 from tests import sample_data
 from tests.console.browsing import form, sign_in, text
@@ -74,9 +75,10 @@ def test_pages_land_where_the_model_says(ann, ada, sign, seed):
     homes = {
         write_page("by-id.md", "Keys (IF-17)"): "if-17",
         write_page("IF-1_keys.md", "Other keys", ("Old name", pairs[1][1])): "if-1",
-        write_page("by-name.md", "About flow BBB"): "if-2",
+        write_page("by-name.md", "About flow BBB"): None,
         write_page("by-pair.md", "Invoices", pairs[3], words="Unlike IF-4."): "if-3",
-        write_page("by-text.md", "Wallets", words="This is IF-10. See [IF-11](https://example.com/IF-11)."): "if-10",
+        write_page("by-text.md", "Wallets", words="This is IF-10. See [IF-11](https://example.com/IF-11)."): None,
+        ("front.md", b"---\nid: IF-12\nrelated: IF-13\n---\n" + write_page("front.md", "Front")[1]): "if-12",
         write_page("differs.md", "IF-7", criticality="High"): "if-7",
         write_page("unrelated.md", "IF-170", pairs[3][::-1]): "if-170",
         write_page("ambiguous.md", "Sync", pairs[5]): None,
@@ -85,7 +87,9 @@ def test_pages_land_where_the_model_says(ann, ada, sign, seed):
         write_page("signed.md", "Ledger", pairs[9]): None,
     }
     before, browser = load_documents(), sign_in(ann)
-    table = press(browser, upload(browser, *homes), team="Checkout")
+    table = upload(browser, *homes)
+    assert "its text mentions IF-10" in find_row(table, "by-text").text
+    table = press(browser, table, team="Checkout")
     after = load_documents()
     assert after.keys() == before.keys() | {"if-170"}
     for (path, _), home in homes.items():
@@ -163,6 +167,39 @@ def test_a_single_page_goes_into_the_only_contract(ann):
     )
     [option] = BeautifulSoup(page.content, "lxml").select("#contract option[selected]")
     assert option["value"] == load_documents()["if-7"]["contracts"][0]["name"]
+
+
+@pytest.mark.long("importing")
+def test_settings_without_a_contracts_heading_fill_the_row_and_the_others_are_counted(ann):
+    pairs, browser = import_rows(ann), sign_in(ann)
+    settings = "## Timeout Configuration\n\nRead timeout: 7 s\n\n## Links\n\nOpen duration: 9s"
+    booking = f"# Booking\n\nConsumer: {pairs[3][0]}\n\nProvider: {pairs[3][1]}\n\nIt follows IF-7.\n\n{settings}"
+    table = upload(browser, ("booking.md", booking.encode()), write_page("b.md", "IF-7"))
+    assert "1 setting stays text" in " ".join(find_row(table, "booking.md").text.split())
+    assert "1 setting stayed text" in text(press(browser, table))
+    [contract] = load_documents()["if-3"]["contracts"]
+    assert contract["policy"] == {"timeouts": {"read_ms": 7000}}
+    sentence = "1 setting stayed text, which services don't follow: “Open duration: 9s”."
+    assert sentence in text(browser.get("/integrations/if-3/submit/", follow=True))
+
+
+@pytest.mark.long("importing")
+def test_the_review_names_the_settings_that_are_only_text(ann, draft):
+    notes = [{"title": "Load", "text": "Open duration: 9s"}]
+    draft = revisions.save(draft, draft.document | {"notes": notes}, by=ann, if_match=draft.etag)
+    submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First", justification="Agreed")
+    assert "1 setting stayed text" in text(sign_in(ann).get(f"/integrations/{draft.integration.slug}/review/"))
+
+
+@pytest.mark.long("importing")
+def test_a_draft_with_two_contracts_takes_no_setting_that_names_neither(ann):
+    import_rows(ann)
+    draft, browser = Integration.objects.get(slug="if-7").revisions.get(), sign_in(ann)
+    contracts = [{"name": "reads", "protocol": "rest"}, {"name": "writes", "protocol": "rest"}]
+    revisions.save(draft, draft.document | {"contracts": contracts}, by=ann, if_match=draft.etag)
+    table = upload(browser, ("a.md", b"# IF-7\n\n## Timeouts\n\nRead timeout: 7 s"), write_page("b.md", "IF-8"))
+    assert "1 setting stays text" in text(table) and "1 setting stayed text" in text(press(browser, table))
+    assert load_documents()["if-7"]["contracts"] == contracts
 
 
 def test_a_corrected_sheet_starts_from_the_last_choices(client, ann):

@@ -94,6 +94,52 @@ def test_a_newer_file_fits_into_a_full_draft_as_proposed(catalog, ann, name, num
     assert count_imported() == 200
 
 
+@pytest.mark.parametrize(("answer", "count"), [({"only": ["GET /op5"]}, 2), ({"whole": "1"}, 4)])
+def test_the_preview_asks_again_if_all_ticked_operations_have_left(catalog, ann, answer, count):
+    browser = sign_in(ann)
+    confirm(browser, upload_file(browser, write_openapi(range(3)), "a.json"), ["GET /op1"])
+    page = upload_file(browser, write_openapi(range(5, 8)), "a.json", IMPORT)
+    assert "Choose again" in text(page)
+    assert "Nothing was saved. Tick what this integration uses, or" in text(confirm(browser, page))
+    assert count_imported() == 1
+    assert resubmit(browser, page, create="1", **answer).status_code == 302
+    assert count_imported() == count
+
+
+def test_a_choice_of_all_stays_all(catalog, ann):
+    browser = sign_in(ann)
+    confirm(browser, upload_file(browser, write_openapi(range(2)), "a.json"))
+    confirm(browser, upload_file(browser, write_openapi(range(5, 8)), "a.json", IMPORT))
+    assert count_imported() == 5
+
+
+def test_a_renamed_path_parameter_replaces_the_old_one(catalog, ann):
+    browser = sign_in(ann)
+    for name, url in (("id", "/integrations/new/"), ("slotId", IMPORT)):
+        parameters = [{"name": name, "in": "path", "required": True}, {"name": "day", "in": "query"}]
+        paths = {f"/slots/{{{name}}}": {"get": {"operationId": "get", "parameters": parameters}}}
+        confirm(browser, upload_file(browser, write_openapi([], paths=paths), "a.json", url))
+    [operation] = get_current_draft("slots").record.contracts[0].operations
+    assert operation.path == "/slots/{slotId}"
+    assert [parameter.name for parameter in operation.parameters] == ["slotId", "day"]
+
+
+def test_a_blank_name_is_one_problem(catalog, ann):
+    browser = sign_in(ann)
+    refused = resubmit(browser, upload_file(browser, "sla: {rto: PT4H}\nschema_version: 1\n"), name="", create="1")
+    assert list(refused.context["wrong"]) == ["name"]
+
+
+def test_a_pages_settings_go_into_the_contract_of_the_chosen_kind(catalog, ann):
+    browser = sign_in(ann)
+    page = upload_file(browser, "# Slots\n\nBurst limit: 9\n\n## Timeouts\n\nRead timeout: 7 s", "a.md")
+    assert "Settings that stay text, which services don't follow 1" in text(page)
+    created = resubmit(browser, page, **ANSWERS | {"name": "Other"}, kind="rest", create="1")
+    assert "1 setting stayed text" in text(browser.get(created.url))
+    [contract] = get_current_draft("other").record.contracts
+    assert (contract.protocol, contract.policy.timeouts.read_ms) == ("rest", 7_000)
+
+
 def test_a_webhook_can_be_ticked(catalog, ann):
     browser = sign_in(ann)
     page = upload_file(browser, write_openapi([1], webhooks={"sold": {"post": {}}, "lost": {"post": {}}}))

@@ -180,7 +180,7 @@ def test_each_row_gets_its_own_outcome_and_keeps_what_was_typed(ann):
     browser = sign_in(ann)
     page = upload(browser, *files)
     rows = read_rows(page)
-    expected = {"a.md": "its title names “Taken”", "b.md": "b (2).md has the same name", "e.md": "is not UTF-16"}
+    expected = {"a.md": "its title mentions “Taken”", "b.md": "b (2).md has the same name", "e.md": "is not UTF-16"}
     expected |= {"api.json": "is an API description", "g.pdf": "is a PDF", "h.csv": "is no document"}
     assert {path: words for path, words in expected.items() if words not in rows[path]} == {}
     assert form(page, "documents")["name-7"] == "i"
