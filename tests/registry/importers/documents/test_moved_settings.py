@@ -1,12 +1,14 @@
 """Moves the template's blocks of settings under other headings. Each value is taken, or is named as left out."""
 
 import json
+import re
 
 import pytest
 
 from registry.design.record import documents
 from registry.importers.text_settings import list_text_settings
 
+from ..corpus import read_sample
 from .sample_documents import import_file
 
 BLOCKS = {
@@ -109,3 +111,10 @@ def test_a_value_that_fills_nothing_is_named(lines, left):
 
 def test_a_heading_without_settings_makes_no_contract():
     assert "contracts" not in import_file(f"{TITLE}## Retry Policy\n\nAsk Bob.", "page.md").document
+
+
+@pytest.mark.parametrize("remark", ["", "Agreed with the provider.\n\n"])
+def test_nothing_is_named_if_the_whole_template_is_taken(remark):
+    page = re.sub(r"(?m)^(#### .*\n\n)", rf"\1{remark}", read_sample("filled.md"))
+    imported = import_file(page, "page.md", ticked_lines=range(1_000))
+    assert (imported.text_settings, list_text_settings(documents.parse(imported.document))) == ({}, [])
