@@ -27,6 +27,7 @@ from registry.support.names import derive_slug
 
 MAX_PEOPLE = 100
 CREATE, REACTIVATE, SKIP = "create", "reactivate", "skip"
+_LEAD = re.compile("(?:team )?lead", re.IGNORECASE)
 
 
 class InviteeForm(forms.Form):
@@ -53,7 +54,7 @@ class InviteeForm(forms.Form):
         self.new_teams: dict[str, str] = {}
         self.fields["role"] = forms.ChoiceField(choices=[("", "None"), *parent.role_choices], required=False)
         self.initial["role"] = parent.find_role(addressee.role)
-        self.initial["is_lead"] = addressee.role.lower() in ("lead", "team lead")
+        self.initial["is_lead"] = bool(_LEAD.fullmatch(addressee.role))
         if addressee.role and not (self.initial["role"] or self.initial["is_lead"]):
             self.fields["role"].help_text = f"“{addressee.role[:60]}” is not a role here."
         if holder:

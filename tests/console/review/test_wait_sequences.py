@@ -167,15 +167,27 @@ def follow_inboxes(review, ada):
         elif mending and not is_mended:
             add_missing_people()
             is_mended = True
-        elif not return_from_absence():
+        elif not return_from_absence(review):
             return ["it is in the inbox of nobody who can move it on"]
     return []
 
 
-def return_from_absence():
-    """A review may have to wait for the signature of someone who is away, but never for their comment."""
-    for delegation in Delegation.objects.in_force(timezone.now()):
-        if any(task.action == "Sign" for task in read_inbox(delegation.holder)):
+def can_resolve(person, thread):
+    with roll_back(), scoping.Scope().activate(), suppress(DomainError):
+        scoping.admit(person)
+        return bool(threads.resolve(thread, by=person))
+    return False
+
+
+def return_from_absence(review):
+    """A review may have to wait for someone who is away: for a signature, or for a comment that nobody else can end."""
+    absences = Delegation.objects.in_force(timezone.now())
+    present = Person.objects.filter(is_active=True).exclude(pk__in=absences.values("holder"))
+    open_threads = Thread.objects.filter(revision=review.revision, resolved_at=None)
+    is_resolvable = any(can_resolve(person, thread) for person in present for thread in open_threads)
+    actions = {"Sign"} if is_resolvable else {"Sign", "Resolve"}
+    for delegation in absences:
+        if any(task.action in actions for task in read_inbox(delegation.holder)):
             return Delegation.objects.filter(pk=delegation.pk).delete()
     return False
 
