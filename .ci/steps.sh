@@ -56,6 +56,7 @@ find_debian_package() {
     pdftotext) echo poppler-utils ;;
     pg_ctlcluster) echo postgresql ;;
     qemu-system-x86_64) echo qemu-system-x86 ;;
+    soffice) echo libreoffice-calc-nogui ;;
     ssh) echo openssh-client ;;
     systemd-analyze) echo systemd ;;
     tinyproxy) echo tinyproxy-bin ;;

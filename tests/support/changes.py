@@ -42,7 +42,7 @@ PATHS_BY_GROUP = {
     "hosts": ("{sdk,api/guide,tests/tools/hosts}/**", "api/openapi*.py"),
     "examples": ("sdk/**",),
     "released": ("{sdk,registry/migrations,registry/support/released}/**",),
-    "formats": ("registry/{releases/dialects,exporting}/**", "tests/tools/{gateway,go}/**"),
+    "formats": ("registry/{releases/dialects,exporting,importers/sheets}/**", "tests/tools/{gateway,go}/**"),
     "telemetry": (
         "{registry/telemetry,registry/monitoring/rendering,registry/design/alerts,tests/tools/callers}/**",
         "registry/monitoring/{alerting,observations}/**",
