@@ -107,6 +107,18 @@ def write(visitor):
     assert (document["contracts"][0]["errors"][0]["code"], document.get("topology")) == ("halfway", None)
 
 
+def write_paragraph(visitor):
+    visitor.type_at("[data-address='sla.rto']")
+    visitor.press(Keys.ALT, "p")
+    visitor.find(".ProseMirror:focus")
+    visitor.type("**Why** so", Keys.ENTER, "[] Ask", Keys.ENTER, Keys.ENTER, "/table", Keys.ENTER, "a", Keys.TAB, "b")
+    visitor.press(Keys.CONTROL, Keys.ENTER)
+    visitor.find(".is-paragraph table")
+    visitor.wait_until_saved()
+    table = "| a | b |  |\n| --- | --- | --- |\n|  |  |  |"
+    assert load_document()["notes"][0]["text"] == f"**Why** so\n\n- [ ] Ask\n\n{table}"
+
+
 @pytest.mark.parametrize("start_browser", [start_firefox, start_webkit])
 @pytest.mark.usefixtures("draft")
 @pytest.mark.filterwarnings("ignore:setting remote_server_addr:DeprecationWarning")
@@ -116,6 +128,7 @@ def test_a_record_is_written_discussed_and_signed(start_browser, live_server, mo
     with start_browser(monkeypatch) as driver:
         visitor = Visitor(driver, live_server.url)
         write(visitor)
+        write_paragraph(visitor)
         visitor.type_at("[data-submits]")
         visitor.type_at("dialog #change_note", "first")
         visitor.type_at("dialog #password", "ann", Keys.ENTER)
