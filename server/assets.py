@@ -45,7 +45,7 @@ def _bundle(script: Path) -> None:
     command = [f"{folder}/node_modules/.bin/esbuild", script.name, *options, f"--outdir={target}"]
     subprocess.run(command, cwd=folder, check=True)
     sources = json.loads((folder / "contents.json").read_text("utf-8"))["inputs"]
-    packages = {package[0] for source in sources if (package := _PACKAGE_FOLDER.match(source))}
+    packages = {match[0] for source in sources if (match := _PACKAGE_FOLDER.match(source))}
     licences = []
     for package in sorted(packages):
         licence = min((folder / package).glob("LICENSE*"))

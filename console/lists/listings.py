@@ -216,16 +216,16 @@ def _describe_filter(name: str, value: str) -> str:
 
 
 STATUS = "status"
-STATUSES = {
+STATUSES: dict[str, str] = {
     f"stage:{RUNNING}": "Runs in production",
-    **{f"stage:{stage}": stage.label for stage in (Stage.CONNECTED, Stage.SIGNED)},
+    **{f"stage:{stage}": str(stage.label) for stage in (Stage.CONNECTED, Stage.SIGNED)},
     f"stage:{Stage.IN_REVIEW}": "Runs, in review",
     f"stage:{Stage.UNSIGNED}": "Runs, unsigned",
-    f"stage:{Stage.PLANNED}": Stage.PLANNED.label,
+    f"stage:{Stage.PLANNED}": str(Stage.PLANNED.label),
     "revision_state:draft": "Has a draft",
     "revision_state:in_review": "Has an open review",
     "state:deprecated": "Deprecated",
-    f"stage:{Stage.RETIRED}": Stage.RETIRED.label,
+    f"stage:{Stage.RETIRED}": str(Stage.RETIRED.label),
 }
 """The choices of one menu. Each names a filter and its value, which is what addresses and saved views hold."""
 CHOICES = {"state", "revision_state", "type", "criticality", "role", "findings", "kind"}

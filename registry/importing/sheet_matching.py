@@ -56,12 +56,12 @@ def match_integrations(contents: SheetContents, digest: str) -> Matches:
             matches.existing_slugs[slug] = slug
             if own and slug not in claimed:
                 matches.drafts[slug] = own
-        elif draft := _find_by_number(slug, map(stored.get, numbered[slug]), contents):
-            matches.existing_slugs[slug] = draft.integration.slug
+        elif numbered_draft := _find_by_number(slug, map(stored.get, numbered[slug]), contents):
+            matches.existing_slugs[slug] = numbered_draft.integration.slug
             # Plain numbers joined the rows between two systems. Only the first of them may correct their draft.
-            if draft.integration.slug not in claimed:
-                matches.drafts[slug] = draft
-                claimed.add(draft.integration.slug)
+            if numbered_draft.integration.slug not in claimed:
+                matches.drafts[slug] = numbered_draft
+                claimed.add(numbered_draft.integration.slug)
         elif opposite:
             if new.opposite_slug not in contents.integrations:
                 matches.drafts[slug] = opposite

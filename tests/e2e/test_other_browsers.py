@@ -137,6 +137,7 @@ def test_a_record_is_written_discussed_and_signed(start_browser, live_server, mo
         visitor.type_at(f"[data-address='{RETRIES}']", "is this enough")
         visitor.press(Keys.CONTROL, Keys.ENTER)
         visitor.find(".thread")
+        visitor.type_at(".side [name=resolve_own][value=off]")
         visitor.type_at(".side [type=password]", "cora", Keys.ENTER)
         visitor.wait_until(lambda: "signed" in driver.current_url)
     assert Comment.objects.get(thread__path__endswith="max_retries").text == "is this enough"

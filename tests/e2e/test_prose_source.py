@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
-from bs4 import BeautifulSoup, NavigableString
+from bs4 import BeautifulSoup
 from playwright.sync_api import expect
 
 from registry.authoring import revisions
@@ -39,10 +39,10 @@ def draw(text):
 
 def describe_reading(text):
     """Return what a reader sees: the blocks, and each run of letters with its styles, in whatever order these nest."""
-    parts = []
+    parts: list[str] = []
 
     def add(element, styles):
-        if isinstance(element, NavigableString):
+        if isinstance(element, str):
             is_code = any(name == "code" for name, _ in styles)
             words = [element.rstrip("\n")] if is_code else re.findall(r"\S+|\s+", element)
             parts.extend(" " if word.isspace() else f"{sorted(styles)}{word}" for word in words)

@@ -84,7 +84,7 @@ def _format_number(number: Decimal, sections: list[list[str]]) -> str:
 
 
 def _format_time(value: Any, parts: list[str]) -> str:
-    elapsed = timedelta(milliseconds=round(to_excel(value) * 86_400_000))
+    elapsed = timedelta(milliseconds=round(to_excel(value) * 86_400_000))  # type: ignore[no-untyped-call]
     moment = value if isinstance(value, datetime) else datetime.min.replace(tzinfo=UTC) + abs(elapsed)
     codes = [part.lower() for part in parts]
     hour = (moment.hour % 12 or 12) if "am/pm" in codes else moment.hour

@@ -5,6 +5,7 @@ import random
 import re
 import subprocess
 from decimal import Decimal
+from typing import Any
 
 import pytest
 
@@ -52,6 +53,10 @@ def convert_to_csv(workbooks, folder):
     return [path.with_suffix(".csv").read_text() for path in paths]
 
 
+def count_zeros(digits):
+    return len(digits) - len(digits.lstrip("0"))
+
+
 def is_shown_with_all_digits(text, shown, value, code):
     """Whether `text` has the words of `shown`, and the stored digits of a number that rounds to the shown one."""
     if code not in NUMBER_FORMATS or isinstance(value, str | bool):
@@ -66,8 +71,8 @@ def is_shown_with_all_digits(text, shown, value, code):
     if not (shown_number := NUMBER.search(shown)):
         return code.startswith("#") and not shown and has_all_digits
     rounded = Decimal("0" + shown_number[0].replace(",", ""))
-    is_close = abs(exact - rounded) <= Decimal(10) ** rounded.as_tuple().exponent / 2
-    has_zeros = len(re.match(r"0*", number[0])[0]) >= len(re.match(r"0*", shown_number[0])[0]) or exact != rounded
+    is_close = abs(exact - rounded) <= Decimal(10) ** int(rounded.as_tuple().exponent) / 2
+    has_zeros = count_zeros(number[0]) >= count_zeros(shown_number[0]) or exact != rounded
     # LibreOffice drops the sign of a number that it rounds to zero.
     words, shown_words = (NUMBER.sub("N", cell).lstrip("" if rounded else "-") for cell in (text, shown))
     return has_all_digits and is_close and has_zeros and words == shown_words
@@ -85,7 +90,7 @@ def test_each_cell_is_what_libreoffice_shows(tmp_path):
     assert not differences, "\n".join(differences)
 
 
-COLUMNS = {
+COLUMNS: dict[str, list[Any]] = {
     "ID": [(7, '"IF-"000'), (7, "000"), ("A7", '"IF-"@'), (1.1, "0.00")],
     "Name": [("Orders", "@"), (42, '"Flow "0'), (42, "00000")],
     "Read timeout (ms)": [(30, '0" s"'), (250, '#,##0" ms"'), (1.1 * 3, 'General" s"'), (2500, '0.0," s"')],
@@ -100,7 +105,8 @@ def generate_list(seed):
     chance = random.Random(seed)
     cells = {heading: chance.choice(COLUMNS[heading]) for heading in chance.sample(list(COLUMNS), 5)}
     cells |= {"Consumer": chance.choice(["Shop", (12, '"Store "00')]), "Provider": "Ledger", "Protocol": "REST"}
-    above = chance.choice([[], [["Interfaces"], []], [[None, "Staging only"]]])
+    tops: list[list[Any]] = [[], [["Interfaces"], []], [[None, "Staging only"]]]
+    above = chance.choice(tops)
     return write_workbook({"List": [*above, list(cells), list(cells.values())]})
 
 
