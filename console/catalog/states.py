@@ -57,7 +57,8 @@ class State:
         return format_html(html, self.level, self.shape, self.text)
 
 
-PLANNED = State("planned", "Planned")
+PLANNED = State("planned", "Not running")
+"""A draft that doesn't run may be a plan, or an imported interface that has ended."""
 UNSIGNED = State("unknown", "Unsigned")
 NOT_MEASURED = State("unknown", "Not measured")
 PARTLY_MEASURED = State("unknown", "Partly measured")

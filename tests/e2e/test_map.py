@@ -166,7 +166,7 @@ def test_the_map_opens_legibly_and_has_only_names_and_states(
     )
     assert overflow == [0, 0]
     assert sorted(frame.locator("text").all_text_contents()) == sorted(
-        ["Order Service", "Payment Service", "mail-service", "orders.events", *["Not measured", "Planned"] * 2]
+        ["Order Service", "Payment Service", "mail-service", "orders.events", *["Not measured", "Not running"] * 2]
     )
 
 

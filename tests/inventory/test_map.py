@@ -97,7 +97,7 @@ def test_a_company_is_drawn_whole(catalog, ann, system_count, row_count):
     for line in page.select("[data-line]"):
         start, end = line["data-from"].split()[-1], line["data-to"].split()[-1]
         drawn.append(((start, end), "is-unsigned" in line["class"]))
-        assert line.title.text.endswith("Unsigned" if expected[start, end] else "Planned")
+        assert line.title.text.endswith("Unsigned" if expected[start, end] else "Not running")
         path = line.path["d"]
         assert is_on_edge(path[1:].partition("C")[0].split(), boxes[start])
         assert is_on_edge(path.partition("L")[2].split(), boxes[end])

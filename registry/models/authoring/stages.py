@@ -14,7 +14,7 @@ class Stage(models.TextChoices):
     SIGNED = "signed", "Signed"
     IN_REVIEW = "in_review", "In review"
     UNSIGNED = "unsigned", "Unsigned"
-    PLANNED = "planned", "Only planned"
+    PLANNED = "planned", "Not running"
     RETIRED = "retired", "Retired"
 
 

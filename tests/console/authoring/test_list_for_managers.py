@@ -34,7 +34,7 @@ def list_names(page):
 
 def test_the_bar_counts_the_results_and_its_links_keep_the_filters(browser):
     bar = parse(browser.get(LIST).content).select_one(".progress")
-    assert read_words(bar) == "1 of 3 running integrations are signed Signed 1 Unsigned 2 Only planned 1"
+    assert read_words(bar) == "1 of 3 running integrations are signed Signed 1 Unsigned 2 Not running 1"
     bar = parse(browser.get(LIST, {"q": "feed"}).content).select_one(".progress")
     assert read_words(bar) == "0 of 1 running integrations are signed Unsigned 1"
     assert list_names(parse(browser.get(bar.a["href"]).content)) == ["Old feed"]

@@ -169,7 +169,7 @@ def test_system_page_shows_both_roles_topics_events_and_tokens(
     assert "Depends on Payment Service Payments" in page_text
     assert "REST 120 a minute expected" in page_text
     assert "Topics and events orders.events a.B" in page_text
-    planned_row = "Payments to orders Payment Service sends to Order Service Events Planned"
+    planned_row = "Payments to orders Payment Service sends to Order Service Events Not running"
     assert planned_row in page_text
     assert "checkout@example.com" in page_text
     other = text(by_ann.get(reverse("system", args=["payment-service"])))
@@ -195,7 +195,7 @@ def test_team_page_shows_integrations_and_waiting_reviews(
 ) -> None:
     page_text = text(by_ann.get(reverse("team", args=["checkout"])))
     assert "Reviews waiting for its leads 1 Orders to payments 0.1 Ann Archer · due in 7 days" in page_text
-    assert "Depends on Payment Service Payments Planned" in page_text
+    assert "Depends on Payment Service Payments Not running" in page_text
     assert "Cora Cole Lead" in page_text
     assert "Order Service" in page_text
     sign(review, "author", "consumer_lead")

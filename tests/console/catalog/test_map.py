@@ -58,14 +58,14 @@ def test_map_links_systems_and_topics_to_their_pages(mapped_integration: Integra
         "/topics/orders.events/",
     ):
         assert f'<a href="{address}">' in html
-    assert "Order Service calls Payment Service (REST): Planned" in html
+    assert "Order Service calls Payment Service (REST): Not running" in html
 
 
 def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(PAGE))
     assert "The map as a list: 3 lines" in page_text
-    assert "Order Service calls Payment Service REST Orders to payments Planned" in page_text
-    assert "orders.events sends to mail-service Orders to mail Planned" in page_text
+    assert "Order Service calls Payment Service REST Orders to payments Not running" in page_text
+    assert "orders.events sends to mail-service Orders to mail Not running" in page_text
 
 
 @pytest.mark.long("authoring")
@@ -133,7 +133,7 @@ def test_large_team_map_shows_its_neighbours(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(maps, "MAX_DRAWN_SYSTEMS", 0)
-    assert "Depends on Payment Service Payments Planned" in text(by_ann.get(f"{PAGE}?team=checkout"))
+    assert "Depends on Payment Service Payments Not running" in text(by_ann.get(f"{PAGE}?team=checkout"))
 
 
 def test_line_with_several_integrations_links_to_the_list(

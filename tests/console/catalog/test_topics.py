@@ -92,10 +92,10 @@ def test_topic_page_shows_producers_consumers_and_differences(by_ann: Client, sh
         page = by_ann.get(reverse("topic", args=["orders.events"]))
     page_text = text(page)
     assert "Design records disagree on its partitions." in page_text
-    assert "Written by Order Service Checkout Planned" in page_text
-    assert "Read by Payment Service Payments Planned loyalty Planned" in page_text
-    assert "Orders to payments 0.1 Planned order-service 12 differs" in page_text
-    assert "Orders to points 0.1 Planned order-service 6 differs" in page_text
+    assert "Written by Order Service Checkout Not running" in page_text
+    assert "Read by Payment Service Payments Not running loyalty Not running" in page_text
+    assert "Orders to payments 0.1 Not running order-service 12 differs" in page_text
+    assert "Orders to points 0.1 Not running order-service 6 differs" in page_text
     assert "Orders to sms 0.1 Retired order-service 1 Not stated" in page_text, "what is retired is not compared"
     assert "Strict orderId orders.events.dead Table of processed events for 14 days" in page_text
     assert f"{PLACED} order.PLACED Order Service Payment Service, loyalty 2 differ" in page_text
@@ -106,8 +106,8 @@ def test_topic_page_shows_producers_consumers_and_differences(by_ann: Client, sh
 def test_majority_value_is_not_marked_as_different(by_ann: Client, shared: list[Integration], ann: Person) -> None:
     integrations.create(name="Orders to ledger", slug="l", document={"topics": [build_topic()]}, by=ann)
     page_text = text(by_ann.get(reverse("topic", args=["orders.events"])))
-    assert "Orders to payments 0.1 Planned order-service 12 Not stated" in page_text
-    assert "Orders to points 0.1 Planned order-service 6 differs" in page_text
+    assert "Orders to payments 0.1 Not running order-service 12 Not stated" in page_text
+    assert "Orders to points 0.1 Not running order-service 6 differs" in page_text
 
 
 def test_the_revision_in_force_and_the_draft_are_both_compared(
@@ -116,7 +116,7 @@ def test_the_revision_in_force_and_the_draft_are_both_compared(
     draft = revisions.start_draft(approved, by=ann)
     save_section(draft, "topics", [build_topic()], by=ann, if_match=draft.etag)
     page = by_ann.get(reverse("topic", args=["orders.events"]))
-    assert "Orders to payments 1.1 Planned" in text(page)
+    assert "Orders to payments 1.1 Not running" in text(page)
 
 
 def test_dead_letter_topic_page_names_its_origin(by_ann: Client, shared: list[Integration]) -> None:
@@ -154,7 +154,7 @@ def test_an_events_page_shows_its_schemas(by_ann: Client, shared: list[Integrati
         page = by_ann.get(reverse("event", args=[PLACED]))
     page_text = text(page)
     assert "Design records define 2 different schemas" in page_text
-    assert "Orders to points 0.1 Planned Order Service loyalty orders.events Schema 2" in page_text
+    assert "Orders to points 0.1 Not running Order Service loyalty orders.events Schema 2" in page_text
     assert "total integer In cents." in page_text
 
 
