@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from ..coercion import to_line
 from .assignments import COLUMN, KEEP, SKIP, STATUS
+from .editors import PREFIX
 from .headings import Heading, split_heading
 from .model import FilePosition, SheetContents, normalize_name
 from .spellings import FIELD_NAMES, STATUS_HEADINGS, identify_column
@@ -126,9 +127,14 @@ def _find_field(heading: Heading, field_columns: dict[str, str], contents: Sheet
 
 
 def _index_fields(contents: SheetContents) -> dict[str, str]:
-    """Return the meaning of each label or name that only one field has."""
+    """Return the meaning of each label or name that only one field has.
+
+    A row describes the whole integration, so a contract's exception to a service level doesn't compete with it.
+    """
     meanings = defaultdict(set)
     for meaning, field in contents.editor.fields.items():
+        if field.is_in_contract and f"{PREFIX}sla.{field.spec.name}" in contents.editor.fields:
+            continue
         for spelling in (field.label, field.spec.name, *FIELD_NAMES.get(field.spec.name, ())):
             meanings[normalize_name(spelling)].add(meaning)
     return {spelling: candidates.pop() for spelling, candidates in meanings.items() if len(candidates) == 1}

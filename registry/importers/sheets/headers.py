@@ -18,7 +18,18 @@ def find_header(table: Table) -> int | None:
     widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
     # A single known word above a wider table is its title.
     ranks = [score if width > 1 or max(widths) == 1 else 0 for score, width in zip(scores, widths, strict=True)]
-    return ranks.index(max(ranks)) if any(ranks) else None
+    if not any(ranks):
+        return None
+    start = ranks.index(max(ranks))
+    # Group headings, such as Interface and Systems, may be known words too.
+    for (_, upper), (_, lower) in itertools.pairwise(table.rows[start : start + 2]):
+        if _has_sides(lower) and not _has_sides(upper) and score_header(lower) > score_header(upper):
+            return start + 1
+    return start
+
+
+def _has_sides(cells: list[str]) -> bool:
+    return any(set(pair) <= set(map(identify_column, cells)) for pair in PAIRS)
 
 
 def find_first_row(table: Table) -> int | None:
@@ -65,4 +76,6 @@ def _divides_bands(upper: list[str], lower: list[str], bands: dict[int, str]) ->
     divided = [index for index, heading in enumerate(lower) if heading and upper[index] not in ("", heading)]
     is_title = len(set(filter(None, upper))) == 1 and not any(lower[: min(bands)])
     has_more = len({(upper[index], lower[index]) for index in divided}) > len({upper[index] for index in divided})
-    return has_more and bands.keys() >= set(divided) and not is_title
+    # Below a cell that isn't merged stands data, unless the lower row is a header itself.
+    has_no_data = bands.keys() >= set(divided) or score_header(lower) > 1
+    return has_more and has_no_data and not is_title

@@ -109,10 +109,10 @@ def match_choice(text: str, meanings: dict[str, str]) -> str:
 def propose_protocol(text: str) -> str:
     """Return the protocol that a cell begins with, as in “REST OAuth2”, unless a later word speaks against it.
 
-    HTTP says nothing here, because it carries many protocols.
+    HTTP says nothing here, because it carries many protocols. A type may come first, as in “Batch File”.
     """
     words = [word for word in _list_words(text) if word not in CARRIERS]
-    protocol = PROTOCOLS.get(words[0], "") if words else ""
+    protocol = next((PROTOCOLS.get(word, "") for word in words if word not in TYPES), "")
     kind = TYPE_OF_PROTOCOL.get(protocol)
     agrees = all(PROTOCOLS.get(word, protocol) == protocol and TYPES.get(word, kind) == kind for word in words)
     return protocol if agrees else ""
@@ -123,6 +123,7 @@ def is_plain_protocol(cell: str, protocol: str) -> bool:
     return set(re.findall(r"[^\W_]+", cell.casefold())) <= {protocol, *CARRIERS, *FILLERS}
 
 
+ENVIRONMENT_HEADINGS = ("environment", "environments", "env", "umgebung")
 STATUS_HEADINGS = ("status", "state", "lifecycle", "lifecyclestatus", "lifecyclestate", "phase")
 RUNNING_STATUSES = ("live", "production", "inproduction", "prod", "running", "inoperation", "operational")
 """They say in so many words that an integration runs in production."""

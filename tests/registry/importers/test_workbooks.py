@@ -84,6 +84,20 @@ def test_a_header_can_have_several_rows(header, merged):
     assert (list(contents.integrations), contents.notes) == (["orders"], {})
 
 
+@pytest.mark.parametrize("merged", [["A1:B1", "C1:D1"], ["A1:B1", "C1:D1", "E1:E1"], []])
+@pytest.mark.parametrize("heading", ["Status", "Since"])
+def test_a_group_heading_needs_no_merged_cell(heading, merged):
+    header = [["Interface", None, "Systems", None, "Lifecycle"], ["ID", *HEADER[:3], heading]]
+    contents = read({"List": [*header, ["IF-1", *ROW[:3], "Live"]]}, merged=merged)
+    assert (list(contents.integrations), list(contents.systems)) == (["if-1"], ["shop", "ledger"])
+
+
+def test_a_column_rto_is_that_of_the_whole_integration():
+    header = [["Interface", *[None] * 3, "Service level"], [*HEADER[:4], "RTO", "Other"]]
+    contents = read({"List": [*header, [*ROW[:4], "4 h"]]}, merged=["A1:D1", "E1:F1"])
+    assert contents.integrations["orders"].document["sla"]["rto"] == "PT4H"
+
+
 def test_bands_tell_equal_headings_apart():
     header = [[*HEADER[:4], "Staging", None, "Production"], [*[None] * 4, *["Read timeout", "Retries"] * 2]]
     sheets = {"List": [*header, [*ROW, 5, "2 s", 1]]}
@@ -157,6 +171,7 @@ def test_an_error_in_a_cell_that_names_nothing_is_kept_as_a_note():
     ("cell", "protocol"),
     [
         *[("REST OAuth2", "rest"), ("SFTP Batch", "file"), ("MQTT Broker", "events"), ("SOAP over HTTPS", "soap")],
+        *[("Batch File", "file"), ("Batch REST", "")],
         *[("not REST", ""), ("REST or SOAP", ""), ("REST async", ""), ("HTTPS AS2", ""), ("EDIFACT", "")],
     ],
 )
