@@ -58,7 +58,7 @@ class Plan:
     new_marks: list[sheet_marks.Mark]
     """The existing integrations that get another mark. That too needs `corrects`."""
     statusless_count: int
-    """The number of new integrations whose status the file doesn't tell."""
+    """The number of new integrations whose status the file doesn't tell, except those of other environments."""
     corrects: bool
     """Whether the person has agreed to change existing integrations too."""
 
@@ -142,6 +142,7 @@ def plan_import(
         integration_items.append(plan_item)
         if plan_item.action == "create":
             new_rows.append(new)
+    statusless_count = sheet_marks.ask_about_missing_status(contents, new_rows)
     _drop_unused_systems(contents, differences.keys() - applied_corrections.keys())
     notes = taken_names.free_imported("system", contents.systems, systems)
     if may_manage:
@@ -173,7 +174,7 @@ def plan_import(
         sheet_notes.list_left_out(contents),
         corrections,
         new_marks,
-        sheet_marks.ask_about_missing_status(contents, new_rows),
+        statusless_count,
         corrects,
     )
 

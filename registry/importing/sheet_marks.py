@@ -8,7 +8,7 @@ from django.db.models import Q
 from registry.access import permissions
 from registry.design.phrases import format_count
 from registry.importers.sheets import NewIntegration, SheetContents
-from registry.importers.sheets.assignments import NOT_RUNNING, RUNNING
+from registry.importers.sheets.assignments import ENVIRONMENT, NOT_RUNNING, RUNNING
 from registry.models import Event, Integration, Person, Revision
 from registry.models.authoring import stages
 
@@ -49,12 +49,22 @@ def compare(contents: SheetContents, versions: Mapping[str, Revision], *, by: Pe
 
 
 def ask_about_missing_status(contents: SheetContents, new_rows: Iterable[NewIntegration]) -> int:
-    """Give the rows without a status the one that is answered for all of them, and return their number."""
-    rows = [new for new in new_rows if new.is_running is None]
-    for new in rows:
-        question = contents.assignments.ask(NO_STATUS, "", NO_STATUS_OPTIONS, [new.name], default=NOT_RUNNING)
+    """Give the rows without a status the one that is answered for all of them, and return their number.
+
+    An integration that only has rows of other environments isn't among them. Its words get their own question.
+    """
+    count = 0
+    for new in new_rows:
+        if new.is_running is not None:
+            continue
+        if new.other_environments and all(new.other_environments):
+            subject, words = ENVIRONMENT, new.other_environments[0]
+        else:
+            subject, words = NO_STATUS, ""
+            count += 1
+        question = contents.assignments.ask(subject, words, NO_STATUS_OPTIONS, [new.name], default=NOT_RUNNING)
         new.statuses = {question.answer}
-    return len(rows)
+    return count
 
 
 def describe_missing(listed_slugs: Collection[str]) -> str:

@@ -11,8 +11,10 @@ from registry.importers.sheets.assignments import (
     CALLER,
     COLUMN,
     ENDED,
+    ENVIRONMENT,
     FIRST_ROW,
     KEEP,
+    NOT_RUNNING,
     STATUS,
     TAKE,
     VALUES,
@@ -67,6 +69,8 @@ def _describe_loss(question: Question) -> str:
         return f"Kept as text: {format_count(question.count, 'setting')} that the words in “{name}” may limit."
     if question.subject == STATUS and question.answer == ENDED:
         return f"Not created: {rows} with the status “{name}”."
+    if question.subject == ENVIRONMENT and question.answer == NOT_RUNNING:
+        return f"Left as planned: {format_count(question.count, 'integration')} under “{name}”."
     if question.answer:
         return ""
     if question.subject == FIRST_ROW:

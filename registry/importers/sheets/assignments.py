@@ -10,7 +10,7 @@ from ..reading.files import refuse
 MAX_QUESTIONS = 300
 MAX_SAMPLES = 3
 CALLER, COLUMN, FIRST_ROW, UNIT, WORDS = "caller", "column", "first-row", "unit", "words"
-STATUS = "status"
+STATUS, ENVIRONMENT = "status", "environment"
 RUNNING, NOT_RUNNING, ENDED = "running", "no", "ended"
 """The answers about a status."""
 VALUES = ("protocol", "type", "criticality")

@@ -127,6 +127,8 @@ class NewIntegration:
     sheet_id: str = ""
     statuses: set[str] = field(default_factory=set)
     """What the statuses of its rows mean. A row without one adds an empty text."""
+    other_environments: list[str] = field(default_factory=list)
+    """For each row, the words that place it outside production, or an empty text."""
     is_named: bool = False
     """Whether the file gives its name."""
     systems: set[str] = field(default_factory=set)
@@ -154,6 +156,8 @@ class SheetContents:
     editor: Editor
     other_spellings: dict[str, str] = field(default_factory=dict)
     """Maps the slug of a cell as a workbook shows it (IF-007) to that of its value (7). Matching tries both."""
+    environments: dict[str, set[str]] = field(default_factory=dict)
+    """Those that each text names. They are kept because many rows stand under the same words."""
     teams: dict[str, dict[str, str]] = field(default_factory=dict)
     systems: dict[str, dict[str, Any]] = field(default_factory=dict)
     listed_systems: set[str] = field(default_factory=set)

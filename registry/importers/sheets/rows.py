@@ -73,7 +73,7 @@ def read(tables: list[Table], contents: SheetContents) -> None:
             contents.note(table.place, f"This sheet has no known header, and is not imported. {HEADER_FIX}")
     sheet_counts = Counter(file for file, _ in {table.place for table, _, row in rows if _is_integration(row)})
     for table in tables:
-        if table.sheet_name and (sheet_counts[table.place.file] > 1 or _names_environment(table.sheet_name, contents)):
+        if table.sheet_name and (sheet_counts[table.place.file] > 1 or _list_environments(table.sheet_name, contents)):
             table.words[SHEET_NAME, table.sheet_name] = None
     for table, place, row in sorted(rows, key=lambda entry: _is_integration(entry[2])):
         row.words += table.words
@@ -102,9 +102,30 @@ def _states_subject(table: Table) -> bool:
     return is_named_systems or "name" not in columns or not columns.isdisjoint(("system", "protocol", *SIDES))
 
 
-def _names_environment(text: str, contents: SheetContents) -> bool:
-    own_slugs = [field.environment for field in contents.editor.fields.values() if field.environment]
-    return bool(list_named_environments(text)) or any(f"-{slug}-" in f"-{derive_slug(text)}-" for slug in own_slugs)
+def _list_environments(text: str, contents: SheetContents) -> list[str]:
+    """The organisation's own environments count too, and so does “not in production”."""
+    names = list_named_environments(text)
+    if not names and any(map(list_named_environments, text.split())):
+        names.append("not production")
+    slug = f"-{derive_slug(text)}-"
+    for field in contents.editor.fields.values():
+        if field.environment and f"-{field.environment}-" in slug:
+            names += list_named_environments(field.environment) or [field.environment]
+    return names
+
+
+def _find_other_environment(row: Row, contents: SheetContents) -> str:
+    """Return the words that name another environment than production for the whole row, or ""."""
+    texts = [text for heading, text in row.words if heading != COMMENT]
+    for meaning, column in row.columns.items():
+        if normalize_name(column.heading.text) in spellings.ENVIRONMENT_HEADINGS:
+            texts.append(row[meaning])
+    for text in texts:
+        if text not in contents.environments:
+            contents.environments[text] = set(_list_environments(text, contents))
+        if contents.environments[text] - {"production"}:
+            return to_title(text)
+    return ""
 
 
 def _format_remarks(integration: NewIntegration) -> str:
@@ -312,7 +333,9 @@ def _add_integration(row: Row, place: FilePosition, contents: SheetContents) -> 
             row.setdefault(f"{NOTE}:{name.capitalize()}", str(overview[name]))
     _keep_unused_cells(row, integration, overview["custom_fields"], contents)
     integration.sheet_id = integration.sheet_id or to_title(row["id"])
-    integration.statuses.add(_ask_about_status(row, contents) if row[STATUS] else "")
+    other_environment = _find_other_environment(row, contents)
+    integration.other_environments.append(other_environment)
+    integration.statuses.add(_ask_about_status(row, other_environment, contents) if row[STATUS] else "")
     if not has_sides:
         row[f"{NOTE}:Protocol"] = row["protocol"]
         row[f"{NOTE}:Direction"] = f"from {row['source']} to {row['target']}"
@@ -327,7 +350,7 @@ def _add_integration(row: Row, place: FilePosition, contents: SheetContents) -> 
         integration.document["topics"].append(topic)
 
 
-def _ask_about_status(row: Row, contents: SheetContents) -> str:
+def _ask_about_status(row: Row, other_environment: str, contents: SheetContents) -> str:
     """Return whether the status means running, not running or ended.
 
     The cell is kept in the note too, because it may say more.
@@ -335,7 +358,9 @@ def _ask_about_status(row: Row, contents: SheetContents) -> str:
     status = row[STATUS]
     row[f"{NOTE}:Status"] = status
     options, default = STATUS_OPTIONS, NOT_RUNNING
-    if normalize_name(status) in spellings.RUNNING_STATUSES:
+    if normalize_name(status) in spellings.RUNNING_STATUSES and other_environment:
+        status = f"{status} under {other_environment}"
+    elif normalize_name(status) in spellings.RUNNING_STATUSES:
         default = RUNNING
     elif normalize_name(status) in spellings.ENDED_STATUSES:
         options, default = ENDED_OPTIONS, ENDED
