@@ -55,6 +55,9 @@ def list_dependencies(agreement: Agreement) -> list[Dependency]:
     for dependency in dependencies:
         if dependency.consumer and dependency.provider:
             described |= {dependency.consumer, dependency.provider}
+    sideless = agreement.sideless_flow
+    if sideless and not {sideless.source, sideless.target} <= described:
+        dependencies.append(Dependency(agreement, sideless, "", "", "party"))
     consumers = [party.system for party in agreement.parties if party.role == "consumer"]
     providers = [party.system for party in agreement.parties if party.role == "provider"]
     for consumer in consumers or [""]:

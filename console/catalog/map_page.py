@@ -55,6 +55,7 @@ def show_map(request: PageRequest) -> HttpResponse:
         "map_view": view,
         "has_more_observed": has_more_observed,
         "has_observed": any(link.observed_load for link in view.graph.links),
+        "has_undirected": any(link.kind == "undirected" for link in view.graph.links),
         "system": system,
         "environment": filters.environment,
         "lines": [

@@ -69,6 +69,8 @@ class MapView:
     """Whether the boxes are teams, because the systems are too many."""
     planned: tuple[Reach, ...] = ()
     """The further systems that would depend on it if everything planned were live."""
+    undrawn: tuple[Agreement, ...] = ()
+    """The integrations that name several systems, but have no line."""
 
     @property
     def is_drawn(self) -> bool:
@@ -89,7 +91,8 @@ def build_view(filters: MapFilters, system: str) -> MapView:
         return _build_view_around(system, filters)
     agreements = rows.list_agreements(filters, MAX_AGREEMENTS)
     if agreements and (filters.team or _fits(build_graph(agreements), MAX_DRAWN_SYSTEMS)):
-        return MapView(_build_graph(agreements))
+        graph = _build_graph(agreements)
+        return MapView(graph, undrawn=_list_undrawn(agreements, graph))
     counts, names, is_complete = count_team_uses(filters)
     graph = build_teams_graph(shorten(counts, MAX_LISTED, "lines"), names)
     return MapView(graph, is_complete=is_complete, by_team=bool(counts) or filters.select_versions().exists())
@@ -107,6 +110,15 @@ def build_exported_view(filters: MapFilters, system: str) -> MapView:
         return MapView(graph)
     counts, names, is_complete = count_team_uses(filters)
     return MapView(build_teams_graph(counts, names), is_complete=is_complete, by_team=True)
+
+
+def _list_undrawn(agreements: list[Agreement], graph: Graph) -> tuple[Agreement, ...]:
+    drawn = {agreement.slug for link in graph.links for agreement in link.agreements}
+    undrawn = {}
+    for agreement in agreements:
+        if agreement.slug not in drawn and len({party.system for party in agreement.parties} - {""}) > 1:
+            undrawn[agreement.slug] = agreement
+    return tuple(undrawn.values())
 
 
 def _fits(graph: Graph, max_systems: int) -> bool:

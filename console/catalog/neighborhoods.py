@@ -75,20 +75,30 @@ class Neighborhood:
         self.provided: list[Dependency] = []
         self.consumed: list[Dependency] = []
         slugs = set()
+        partner_slugs = set()
         for agreement in agreements:
-            for dependency in list_dependencies(agreement):
+            dependencies = list_dependencies(agreement)
+            partner_slugs |= _find_partners(agreement, dependencies, is_own)
+            for dependency in dependencies:
+                flow = dependency.flow
+                if not flow.has_sides and (is_own(agreement, flow.source) or is_own(agreement, flow.target)):
+                    self.dependencies.append(dependency)
+                    slugs |= {flow.source, flow.target}
+                    continue
                 is_on_topic = (dependency.kind, dependency.name) == ("topic", topic)
                 provides, consumes = is_own(agreement, dependency.provider), is_own(agreement, dependency.consumer)
                 if not (provides or consumes or is_on_topic):
                     continue
                 self.dependencies.append(dependency)
-                slugs |= {dependency.flow.source, dependency.flow.through, dependency.flow.target}
+                slugs |= {flow.source, flow.through, flow.target}
                 if not consumes:
                     self.provided.append(dependency)
                 if not provides:
                     self.consumed.append(dependency)
+        slugs |= partner_slugs
         self.systems = {slug: System(slug, slug) for slug in slugs}
         self.systems |= {system.slug: system for system in map_rows.list_catalog_systems(slugs)}
+        self.partners = sorted((self.systems[slug] for slug in partner_slugs), key=lambda system: system.name)
         # Loading the agreements has noted in the request whether some were left out.
         self.is_complete = "integrations" not in shortening.get_omissions().nouns
 
@@ -154,6 +164,21 @@ class Neighborhood:
         boxes.sort(key=lambda box: (box.state.rank, -box.expected_load, box.system.name))
         drawn_boxes = boxes[: shortening.widen(MAX_BOXES)]
         return Side(drawn_boxes, len(boxes) - len(drawn_boxes))
+
+
+def _find_partners(
+    agreement: Agreement, dependencies: list[Dependency], is_own: Callable[[Agreement, str], bool]
+) -> set[str]:
+    """Return the other parties of which the version doesn't say whether they use the middle or are used by it."""
+    systems = {party.system for party in agreement.parties} - {""}
+    unplaced = {party.system for party in agreement.parties if not party.role} - {""}
+    for dependency in dependencies:
+        if dependency.consumer and dependency.provider:
+            unplaced -= {dependency.consumer, dependency.provider}
+    own = {system for system in systems if is_own(agreement, system)}
+    if own & unplaced:
+        return systems - own
+    return unplaced if own else set()
 
 
 def load_for_system(slug: str, filters: MapFilters) -> Neighborhood:

@@ -6,7 +6,7 @@ from itertools import product
 from django.utils.safestring import SafeString
 
 from registry.design.flow_sentences import EVENTS, SAGA, FlowSentence, Route, describe_flows
-from registry.design.flows import trace_flow, trace_message, trace_parties
+from registry.design.flows import trace_flow, trace_message, trace_parties, trace_sideless
 from registry.design.needs import POSSIBLE_READER
 from registry.design.phrases import join_words
 from registry.design.record import labels
@@ -27,9 +27,12 @@ def _describe(rows: list[list[str]]) -> tuple[list[FlowSentence], str]:
         return sentences, ""
     consumers = sorted({link.consumer for link in links} - {""})
     providers = sorted({link.provider for link in links} - {""})
+    roleless = sorted({link.through for link in links} - {""})
+    if not (consumers or providers) and (flow := trace_sideless(roleless)):
+        return describe_flows([Route(flow)]), ""
     pairs = product(consumers, providers)
     sentences = describe_flows(Route(trace_parties(links[0].protocol, *pair)) for pair in pairs)
-    return sentences, join_words(dict.fromkeys(consumers + providers))
+    return sentences, join_words(dict.fromkeys(consumers + providers + roleless))
 
 
 def write_flows(rows: list[list[str]]) -> str:

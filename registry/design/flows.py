@@ -1,6 +1,6 @@
 """What flows from which system, through which, to which. The diagram, the map and the catalog all ask here."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Literal
@@ -9,7 +9,7 @@ from .record import DesignRecord
 from .record.contracts import Contract
 
 FlowKind = Literal["call", "message", "undirected"]
-"""A call gets an answer. A message or a file goes one way. A file without a stated writer is undirected."""
+"""A call gets an answer. A message or a file goes one way. A flow whose direction isn't stated is undirected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +23,8 @@ class Flow:
     """The gateway or other middleware between the two."""
     is_from_provider: bool = False
     """Whether the data goes from the provider to the consumer, as an event does."""
+    has_sides: bool = True
+    """False if it isn't known which of the two is the consumer. Then neither is known to need the other."""
 
     @property
     def source(self) -> str:
@@ -50,6 +52,8 @@ class Flow:
         Whoever connects needs the other side, and so does whoever waits for an upload. Middleware needs neither side,
         so one provider's outage doesn't spread to everything behind the same gateway.
         """
+        if not self.has_sides:
+            return []
         needs = [(self.consumer, self.provider)]
         if self.is_upload:
             needs.append((self.provider, self.consumer))
@@ -77,6 +81,12 @@ def trace_parties(integration_type: str, consumer: str, provider: str) -> Flow:
     """Return the flow of a record that states no more than its parties, and perhaps its type."""
     protocol = {"asynchronous": "amqp", "file_based": "file"}.get(integration_type, "")
     return trace_flow(protocol, consumer, provider)
+
+
+def trace_sideless(systems: Iterable[str]) -> Flow | None:
+    """Return the flow of a record whose parties have no roles. Of more than two, it isn't known which are connected."""
+    ends = sorted(set(systems) - {""}, key=str.casefold)
+    return Flow("undirected", ends[0], ends[1], has_sides=False) if len(ends) == 2 else None
 
 
 def trace_contract(contract: Contract) -> Flow:

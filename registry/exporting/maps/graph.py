@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from registry.design.flow_sentences import FlowSentence, Route, describe_flow
-from registry.design.flows import Flow, FlowKind, trace_flow, trace_message, trace_parties
+from registry.design.flows import Flow, FlowKind, trace_flow, trace_message, trace_parties, trace_sideless
 from registry.design.needs import Involvement
 from registry.design.record import labels
 
@@ -91,6 +91,12 @@ class Agreement:
     def is_unsigned(self) -> bool:
         """Whether it runs in production, where no signed version is live."""
         return self.state == UNSIGNED
+
+    @property
+    def sideless_flow(self) -> Flow | None:
+        if any(party.role for party in self.parties):
+            return None
+        return trace_sideless(party.system for party in self.parties)
 
     def list_saga_needs(self) -> list[Involvement]:
         """Return those that no contract shows already."""
@@ -264,8 +270,15 @@ def _choose_versions(versions: Iterable[Agreement]) -> tuple[Agreement, ...]:
 
 
 def _list_uses(agreement: Agreement) -> list[_Use]:
-    """A version that states no more than its parties has a line from each consumer to each provider."""
+    """A version that states no more than its parties has a line from each consumer to each provider.
+
+    Two parties without roles have a plain line, unless stated flows reach both.
+    """
     uses = list(_iter_uses(agreement))
+    if flow := agreement.sideless_flow:
+        ends = {end for use in uses if use.label != POSSIBLY_READ for hop in use.flow.list_hops() for end in hop}
+        if not {flow.source, flow.target} <= ends:
+            uses.append(_Use(agreement, flow))
     if any(use.flow.list_needs() for use in uses):
         return uses
     for consumer, provider in itertools.permutations(agreement.parties, 2):

@@ -11,7 +11,7 @@ from .reach import filter_systems, find_blast_radius
 
 
 def select_around(graph: Graph, key: str) -> Graph:
-    """Return a system with those it needs and all that need it."""
+    """Return a system with those it needs, all that need it, and those where it isn't known who needs whom."""
     affected = [reach.place.key for reach in filter_systems(find_blast_radius(graph, key))]
     needed = [
         reach.place.key for reach in filter_systems(find_blast_radius(graph, key, backwards=True)) if reach.steps == 1
@@ -26,7 +26,8 @@ def select_around(graph: Graph, key: str) -> Graph:
     topics = {place.key for place in graph.places.values() if place.kind == "topic" and used[place.key] > 1}
     passed_places = set()
     for link in graph.links:
-        if any({need.dependent, need.needed} <= systems for need in link.needs):
+        is_sideless = key in (link.start, link.end) and not link.needs
+        if is_sideless or any({need.dependent, need.needed} <= systems for need in link.needs):
             passed_places |= {link.start, link.end}
     return graph.restrict_to(systems | topics | passed_places)
 

@@ -30,7 +30,7 @@ _LINKS = """ARRAY(
     FROM (SELECT {} AS id OFFSET 0) version, LATERAL (
         SELECT 'parties', coalesce((SELECT type FROM registry_integration WHERE current_id = version.id), ''), '', '',
             CASE role WHEN 'consumer' THEN system_slug ELSE '' END,
-            CASE role WHEN 'provider' THEN system_slug ELSE '' END, ''
+            CASE role WHEN 'provider' THEN system_slug ELSE '' END, CASE role WHEN '' THEN system_slug ELSE '' END
         FROM registry_indexedparty WHERE revision_id = version.id
         UNION SELECT 'contracts', protocol, protocol_name, written_by, consumer_slug, provider_slug, through_slug
         FROM registry_indexedcontract WHERE revision_id = version.id
@@ -64,6 +64,7 @@ class Link(NamedTuple):
     consumer: str
     provider: str
     through: str
+    """For a party without a role, its own name."""
 
 
 def select_links(revision: str | Sql) -> Sql:
