@@ -1,6 +1,6 @@
 """The verdict on a change to a record and its API descriptions. Every page, the API and the version number use it."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from registry import importers
@@ -135,12 +135,27 @@ def _judge(
             own_effects += _judge_first_description(current, after)
     edits = None if expected is before else _list_edits(before, expected, after)
     verdict = diff.judge_records(expected, after, changes=edits)
-    verdict.effects = merge([*own_effects, *verdict.effects])
+    verdict.effects = merge([*_name_kept(own_effects, expected, after), *verdict.effects])
     if verdict.effects and (used_keys := _list_graphql_keys(before) & _list_graphql_keys(after)):
         verdict.effects = _put_used_first(verdict.effects, used_keys)
     verdict.described_effects = described
     verdict.unused_effects = unused_effects
     return verdict
+
+
+def _name_kept(effects: list[Effect], expected: DesignRecord, record: DesignRecord) -> Iterator[Effect]:
+    """Say where the record keeps what its description has dropped, or the effect would read as a change of it."""
+    kept_keys = _list_item_keys(record) - _list_item_keys(expected)
+    for effect in effects:
+        if effect.verdict == "breaking" and to_key(effect.subject) in kept_keys:
+            yield replace(effect, what=f"the record keeps it, although the API description says that {effect.what}")
+        else:
+            yield effect
+
+
+def _list_item_keys(record: DesignRecord) -> set[str]:
+    names = [*(event.name for event in record.events), *(topic.name for topic in record.topics)]
+    return _list_keys(record) | {to_key(name) for name in names if name}
 
 
 def _judge_first_description(description: Description, record: DesignRecord) -> list[Effect]:

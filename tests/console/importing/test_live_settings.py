@@ -95,5 +95,8 @@ def test_a_newer_file_offers_to_remove_only_what_it_dropped(browser, draft, cont
     boxes = parse(page.content).select("[name=remove]")
     assert [read_text(box.parent) for box in boxes] == [f"Remove {name}" for name in offers]
     assert old in str(page.context["preview"].document)
+    changes = text(page).partition("Changes to the draft")[2]
+    assert "the record keeps it, although the API description says that" in changes
+    assert "keeps it" not in text(resubmit(browser, page, remove=[box["value"] for box in boxes]))
     resubmit(browser, page, create="1", remove=["events[own.event]", *(box["value"] for box in boxes)])
     assert [name for name in (old, new, "own.event") if name in str(load_revision().document)] == [new, "own.event"]
