@@ -26,7 +26,7 @@ from registry.access import permissions
 from registry.authoring import uploads
 from registry.design.phrases import format_count, keep_first
 from registry.document.sheet_editor import load_editor
-from registry.importers.sheets import SHEETS
+from registry.importers.sheets import CATALOGS, SHEETS
 from registry.importers.sheets.assignments import (
     CALLER,
     COLUMN,
@@ -80,7 +80,7 @@ def choose(request: PageRequest) -> HttpResponse:
         return render(request, CHOOSE_TEMPLATE)
     text = PasteForm.read(request)["text"]
     try:
-        return _lead_to_preview(request, _store_pages(request), text)
+        return _lead_to_pages(request) or _lead_to_preview(request, _store_pages(request), text)
     except Invalid as error:
         return render(request, CHOOSE_TEMPLATE, {"refused": error, "text": text}, status=400)
 
@@ -125,6 +125,15 @@ def _store_pages(request: PageRequest) -> Upload | None:
     if len(others) in (0, len(files)):
         return None
     return document_batches.store(others, by=get_user(request), min_count=1)
+
+
+def _lead_to_pages(request: PageRequest) -> HttpResponse | None:
+    """Lead to the table of documents if several pages were chosen without a sheet or a catalog."""
+    files = read_files(request)
+    if len(files) < 2 or any(path.lower().endswith((*SHEETS, *CATALOGS)) for path, _ in files):
+        return None
+    pages = document_batches.store(files, by=get_user(request))
+    return redirect("import-documents", pages.pk) if pages else None
 
 
 def _lead_to_preview(request: PageRequest, pages: Upload | None, text: str = "") -> HttpResponse:
