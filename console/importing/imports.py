@@ -156,7 +156,7 @@ def _create_integration(request: PageRequest, preview: ImportPlan) -> HttpRespon
 
 
 def _warn_of_text_settings(request: PageRequest, preview: ImportPlan) -> None:
-    if quotations := preview.parsed.text_settings.values():
+    if quotations := preview.text_settings:
         messages.warning(request, describe_text_settings(quotations))
 
 

@@ -282,7 +282,7 @@ def _compare_with_drafts(batch: Batch, rows: list[Row], typed: Mapping[str, str]
         taken = _read_taken(row.number, typed)
         row.differences = [(key, conflict, key in taken) for key, conflict in landing.differences.items()]
         row.party_remarks = landing.party_remarks
-        row.text_settings = document_batches.list_text_settings(imported)
+        row.text_settings = document_batches.omit_open_settings(landing.plan.text_settings, imported)
 
 
 def _read_taken(number: int, typed: Mapping[str, str]) -> list[str]:

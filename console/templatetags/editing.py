@@ -30,7 +30,7 @@ def source_line_url(upload: Upload, note: Note, integration: Integration | None)
 def describe_text_settings(before: DesignRecord | None, record: DesignRecord) -> str:
     """Return a sentence about the settings that the notes which are new in `record` only have as text, or ""."""
     new_notes = tuple(note for note in record.notes if not before or note not in before.notes)
-    quotations = text_settings.list_text_settings(record.model_copy(update={"notes": new_notes}))
+    quotations = text_settings.list_text_settings(record, new_notes)
     return text_settings.describe_text_settings(quotations) if quotations else ""
 
 

@@ -158,8 +158,6 @@ class ImportResult:
     suggestions: tuple[Suggestion, ...] = ()
     """They are not part of `document`."""
     setting_blocks: tuple[SettingBlock, ...] = ()
-    text_settings: dict[int, str] = field(default_factory=dict)
-    """By line, the settings of a design document that filled no field."""
     spellings: dict[str, str] = field(default_factory=dict)
     """By slug, the names of systems as the file writes them."""
     offers: tuple[Offer, ...] = ()

@@ -4,15 +4,17 @@ The notes are read again, so the answer stays true however the draft was importe
 """
 
 import functools
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from typing import Any
 
 from registry.design.phrases import format_count, join_words, keep_first, shorten_text
 from registry.design.record import DesignRecord, documents, pointers
+from registry.design.record.contracts import Contract
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.notes import Note
 from registry.design.record.policy import Policy
+from registry.design.unread_text import Statement, list_doubts, to_letters
 
 from .base import ImportOptions, Setting
 from .documents.design_document import MARKDOWN, split_lines
@@ -41,17 +43,32 @@ def describe_text_settings(quotations: Collection[str]) -> str:
     return f"{count} stayed text, which services don't follow: {join_words(examples)}."
 
 
-def list_text_settings(record: DesignRecord) -> list[str]:
-    """Return the lines of notes that state a setting which services don't follow."""
+def list_text_settings(record: DesignRecord, notes: Iterable[Note] | None = None) -> list[str]:
+    """Return what the record's notes, or the given ones, state of settings which its services don't follow."""
+    if notes is not None:
+        record = record.model_copy(update={"notes": tuple(notes)})
     quotations: list[str] = []
+    labeled_lines: list[str] = []
     for note in record.notes:
         # The block may have been deleted, and a paragraph may be no readable document.
         with suppress(KeyError, ValueError, InvalidRecord):
+            labeled_lines += [quotation for _, quotation in _quote_labeled_settings(note)]
             quotations += _list_policy_lines(record, note)
             for setting in _read_settings(note.about or "", note.text or ""):
                 if _is_blank(pointers.resolve(record, note.about or ""), setting):
                     quotations.append(setting.quotation)
-    return quotations
+    return quotations + _list_sentences(record, labeled_lines)
+
+
+def _list_sentences(record: DesignRecord, labeled_lines: list[str]) -> list[str]:
+    """Return the values that the hints quote from notes. A label of the template already tells more exactly."""
+    judged = set(map(to_letters, labeled_lines))
+    record = record.model_copy(update={"overview": DesignRecord().overview})
+    statements: dict[Statement, None] = {}
+    for doubts in list_doubts(record, record.contracts or [Contract()]):
+        for doubt in doubts:
+            statements |= dict.fromkeys(statement for statement in doubt.statements if statement.states_value)
+    return [statement.text for statement in statements if to_letters(statement.text) not in judged]
 
 
 def _list_policy_lines(record: DesignRecord, note: Note) -> list[str]:

@@ -21,6 +21,7 @@ from registry.importers.documents.design_document import MARKDOWN
 from registry.importers.many_files import read_main_file
 from registry.importers.reading import archives
 from registry.importers.reading.folders import MainFile
+from registry.importers.text_settings import list_text_settings
 from registry.models import Event, Integration, Person, Upload
 from registry.models.audit import IMPORTED
 from registry.support.errors import Invalid
@@ -151,14 +152,15 @@ class Batch:
             problem = error.problems[0]
             return Outline(problem=f"The file {problem.message}. {problem.fix}")
         text = "\n\n".join(note.get("text") or "" for note in imported.document.get("notes", ()))
+        record = documents.parse(imported.document)
         source = self.folder.decode(path)
         front_matter = _FRONT_MATTER.match(source[:MAX_TEXT_LENGTH])
         return Outline(
             name=imported.title,
             parties=list_parties(imported),
-            open_choices=essentials.list_open_choices(documents.parse(imported.document)),
+            open_choices=essentials.list_open_choices(record),
             open_settings=find_open_settings(imported),
-            text_settings=list_text_settings(imported),
+            text_settings=omit_open_settings(list_text_settings(record), imported),
             stated_ids=" | ".join(_ID_LINE.findall(front_matter[1])) if front_matter else "",
             limiting_words=_cut_list(_list_limiting_words(imported)),
             remarks=_cut_list([note.text for note in imported.left_out if note.kind == "left"]),
@@ -204,11 +206,11 @@ def find_open_settings(imported: ImportResult) -> dict[int, str]:
     return quotations
 
 
-def list_text_settings(imported: ImportResult) -> list[str]:
+def omit_open_settings(text_settings: list[str], imported: ImportResult) -> list[str]:
     """Return the settings that stay text, apart from those that only wait for a tick."""
-    open_settings = find_open_settings(imported)
-    quotations = [text for line, text in imported.text_settings.items() if line not in open_settings]
-    return [truncate(quotation, MAX_QUOTATION_LENGTH) for quotation in quotations]
+    open_settings = set(find_open_settings(imported).values())
+    quotations = [truncate(quotation, MAX_QUOTATION_LENGTH) for quotation in text_settings]
+    return [quotation for quotation in quotations if quotation not in open_settings]
 
 
 def _list_limiting_words(imported: ImportResult) -> list[str]:

@@ -18,6 +18,7 @@ from registry.design.writing import essentials
 from registry.design.writing.renames import rename_systems
 from registry.importers import ImportResult
 from registry.importers.documents.design_document import MARKDOWN
+from registry.importers.text_settings import list_text_settings
 from registry.importing import applying, document_landings, document_links
 from registry.importing.document_batches import ROLES, Batch
 from registry.importing.document_proposals import RENAME
@@ -158,7 +159,7 @@ def create(batch: Batch, row: Row, owners: Owners, *, by: Person) -> LeftAsText:
         document = essentials.fill(record, slug, _keep_asked(row.answers, imported))
         source = uploads.Source(row.path, batch.upload.sha256, imported.format, tuple(document))
         integrations.create(name=name, slug=slug, document=document, by=by, source=source)
-    return LeftAsText(settings=len(imported.text_settings), urls=len(url_remarks))
+    return LeftAsText(settings=len(list_text_settings(record)), urls=len(url_remarks))
 
 
 @transaction.atomic
@@ -171,7 +172,7 @@ def fill(batch: Batch, row: Row, slugs: Mapping[str, str], *, by: Person) -> Lef
     landing = document_landings.plan_landing(batch, row.path, imported, draft, taken=row.taken, slugs=slugs)
     applying.update_draft(landing.plan, draft, etag=draft.etag, by=by)
     kept_count = len(landing.differences.keys() - row.taken)
-    return LeftAsText(settings=len(imported.text_settings), urls=landing.url_count, differences=kept_count)
+    return LeftAsText(settings=len(landing.plan.text_settings), urls=landing.url_count, differences=kept_count)
 
 
 def _keep_asked(answers: essentials.Essentials, imported: ImportResult) -> essentials.Essentials:

@@ -17,6 +17,7 @@ from registry.design.writing.removals import remove_items
 from registry.importers import Description, ImportOptions, ImportResult, Role, Sides, event_answers, updates
 from registry.importers.base_urls import PlacedUrl
 from registry.importers.sheets.spellings import TYPE_OF_PROTOCOL
+from registry.importers.text_settings import list_text_settings
 from registry.importing import matching, operation_ticks, repeated_imports
 from registry.importing.answers import Answers
 from registry.importing.overruling import Overruling
@@ -67,6 +68,11 @@ class ImportPlan:
     @property
     def changes(self) -> list[diff.Change]:
         return diff.compare(self.before, self.record)
+
+    @property
+    def text_settings(self) -> list[str]:
+        """The settings in the file's text that the record won't have."""
+        return list_text_settings(self.record, self.imported.notes)
 
     def build_new_systems(self) -> list[System]:
         """Return the imported systems that the catalog lacks, unsaved. They get their team if the catalog has it."""

@@ -5,6 +5,7 @@ import re
 import pytest
 from bs4 import BeautifulSoup
 from django.core.files.uploadedfile import SimpleUploadedFile
+from django.urls import reverse
 
 from registry.authoring import revisions
 from registry.models import AccessPolicy, Integration, Upload
@@ -181,6 +182,27 @@ def test_settings_without_a_contracts_heading_fill_the_row_and_the_others_are_co
     assert contract["policy"] == {"timeouts": {"read_ms": 7000}}
     sentence = "1 setting stayed text, which services don't follow: “Open duration: 9s”."
     assert sentence in text(browser.get("/integrations/if-3/submit/", follow=True))
+
+
+@pytest.mark.long("importing")
+def test_settings_in_a_pages_own_words_are_counted_alike_everywhere(ann):
+    import_rows(ann)
+    browser = sign_in(ann)
+    page = (
+        "# IF-7\n\n**If it fails:**\n- Timeout: 4 seconds\n- Retry: never\n\n1. Agree on a retry policy\n\n"
+        "## Our breaker\n\n| Parameter | Value |\n|--|--|\n| Failure threshold | 6 failures |\n| Probes | 2 |"
+    )
+    table = upload(browser, ("a.md", page.encode()), write_page("b.md", "IF-8"))
+    assert "4 settings stay text" in text(table) and "4 settings stayed text" in text(press(browser, table))
+    assert "4 settings stayed text" in text(browser.get("/integrations/if-7/submit/", follow=True))
+
+
+@pytest.mark.long("importing")
+def test_pages_without_a_sheet_are_matched_with_the_rows_that_exist(ann):
+    import_rows(ann)
+    files = [SimpleUploadedFile(*write_page(f"{key}.md", key)) for key in ("IF-7", "IF-8")]
+    table = sign_in(ann).post(reverse("sheet-import"), {"file": files}, follow=True)
+    assert [row.target for row in table.context["rows"]] == ["if-7", "if-8"]
 
 
 @pytest.mark.long("importing")

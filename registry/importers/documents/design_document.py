@@ -22,7 +22,6 @@ from .copied_text import find_copied_blocks
 from .document_builder import NOTHING
 from .headings import find_place, parse_bare_heading, place_by_number
 from .labeled_values import find_labeled_settings, find_pairs
-from .live_settings import quote_line
 from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
 from .phrases import parse_system
@@ -104,7 +103,7 @@ def read(source: str, options: ImportOptions) -> ImportResult:
                 line, ExplicitItem(title=_parse_title(heading), section=section, about=about, text=note_text)
             )
     settings = remaining_text.add_notes(reader, selected, excluded, is_plain=is_plain)
-    text_settings = _report_text_settings(reader, labeled.keys() - excluded - reader.generated_lines)
+    _report_text_settings(reader, labeled.keys() - excluded - reader.generated_lines)
     _add_labeled_parties(reader, selected)
     files = pictures.attach_files(reader.document, embedded, options.file, reader.report)
     if options.only:
@@ -123,18 +122,16 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     slugs = set(filter(is_slug, names))
     spellings = {slug: name for name in names if (slug := parse_system(name)) and slug not in slugs}
     title = title or _name_by_file(options)
-    imported = replace(imported, setting_blocks=settings, text_settings=text_settings)
+    imported = replace(imported, setting_blocks=settings)
     return replace(imported, attachments=files, title=title, suggestions=suggestions, spellings=spellings)
 
 
-def _report_text_settings(reader: MarkdownReader, labeled_lines: set[int]) -> dict[int, str]:
-    """Return the settings that the record doesn't have, by line, and report those that aren't reported yet."""
+def _report_text_settings(reader: MarkdownReader, labeled_lines: set[int]) -> None:
+    """Report the labelled settings that filled no field, and that aren't reported yet."""
     live_lines = {live.line for live in reader.live_values}
     unread_lines = labeled_lines - live_lines - (reader.taken_lines - reader.left_lines)
-    lines = sorted(unread_lines | (live_lines & reader.withheld_lines))
     for line in sorted(unread_lines.difference(note.line for note in reader.report.left_out)):
         reader.report.note_left_out((line, ""), "This setting stands under no heading of the template for it.")
-    return {line: quote_line(reader.lines, line) for line in lines}
 
 
 def _add_labeled_parties(reader: MarkdownReader, blocks: Sequence[Block]) -> None:

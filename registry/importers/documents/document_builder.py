@@ -69,8 +69,6 @@ class DocumentBuilder:
         """Lines of which something filled no field."""
         self.doubtful_lines: set[int] = set()
         """Lines that contradict each other, and tables that only resemble the template's."""
-        self.withheld_lines: set[int] = set()
-        """Lines whose values were read, but have no tick or are invalid."""
         self.remainders: dict[int, str] = {}
         """What a note has in place of a diagram's line."""
         self.own_windows: dict[int, str] = {}
@@ -181,7 +179,6 @@ class DocumentBuilder:
     def withhold(self, live: LiveValue) -> None:
         """Take a line's live values out of the record, and keep the line as text."""
         self.left_lines.add(live.line)
-        self.withheld_lines.add(live.line)
         for field in live.values:
             value = live.holder.pop(field, None)
             if field == "path" and value and "method" in live.holder and not self.is_export:
@@ -195,7 +192,6 @@ class DocumentBuilder:
         for line, field, value in self.values_by_line:
             if field not in DERIVED_FIELDS and not valid_values.issuperset(_iter_values({field: value})):
                 self.left_lines.add(line)
-                self.withheld_lines.add(line)
         used_lines = self.taken_lines - self.left_lines
         for frame in self.frames:
             if used_lines.issuperset(frame.content) and self.left_lines.isdisjoint(frame.lines):

@@ -67,9 +67,8 @@ def list_taken(page, ticked_lines=()):
     """Return the labels whose values are in the record, after checking that exactly the others are named."""
     imported = import_file(page, "page.md", ticked_lines=ticked_lines)
     taken = [label for label, stored in STORED.items() if stored in json.dumps(imported.document)]
-    in_review = list_text_settings(documents.parse(imported.document))
-    for quotations in (in_review, imported.text_settings.values()):
-        assert [label for label in STORED if label not in str(quotations)] == taken
+    quotations = list_text_settings(documents.parse(imported.document))
+    assert [label for label in STORED if label not in str(quotations)] == taken
     return taken
 
 
@@ -105,7 +104,6 @@ def test_a_setting_without_a_certain_place_is_named(layout):
 def test_a_value_that_fills_nothing_is_named(lines, left):
     imported = import_file(f"{TITLE}## Retry Policy\n\n{lines}", "page.md", ticked_lines=ALL_LINES)
     assert list_text_settings(documents.parse(imported.document)) == left
-    assert list(imported.text_settings.values()) == left
     assert bool(imported.left_out) == bool(left)
 
 
@@ -117,4 +115,4 @@ def test_a_heading_without_settings_makes_no_contract():
 def test_nothing_is_named_if_the_whole_template_is_taken(remark):
     page = re.sub(r"(?m)^(#### .*\n\n)", rf"\1{remark}", read_sample("filled.md"))
     imported = import_file(page, "page.md", ticked_lines=range(1_000))
-    assert (imported.text_settings, list_text_settings(documents.parse(imported.document))) == ({}, [])
+    assert list_text_settings(documents.parse(imported.document)) == []
