@@ -95,6 +95,8 @@ def test_the_same_pages_again_change_nothing(ann):
     press(browser, upload(browser, ("wiki.zip", WIKI)))
     before = load_documents()
     page = upload(browser, ("again.zip", archives.pack([*FILES, ("logo.png", b"")])))
+    # A title that is only a record's name is a question.
+    page = press(browser, page, "update", **{"target-0": "wallets", "target-2": "ledger"})
     assert "The document differs" not in text(page)
     assert "3 filled drafts from again.zip" in text(press(browser, page))
     assert load_documents() == before and Integration.objects.count() == 19
