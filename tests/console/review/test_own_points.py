@@ -48,13 +48,14 @@ def test_a_comment_that_goes_out_with_the_signature_stays_open(review, zoe):
 
 
 @pytest.mark.long("review")
-def test_a_signer_whose_open_point_blocks_the_approval_gets_a_task(review, sign, cora):
+def test_a_signer_whose_open_point_blocks_the_approval_gets_a_task(review, sign, cora, ann):
     def has_task():
-        return "Your comment blocks the approval. Cora Cole: Why?" in text(sign_in(cora).get("/"))
+        return "Your comment blocks the approval." in text(sign_in(cora).get("/"))
 
     thread = threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
-    assert not has_task()
     sign(review, "author", "consumer_lead")
+    assert not has_task(), "the author has yet to answer"
+    threads.reply(thread, text="Because.", by=ann)
     assert has_task()
     threads.resolve(thread, by=cora)
     assert not has_task()

@@ -141,7 +141,7 @@ def test_an_external_reader_is_not_told_who_stands_in(review, ann, cora, paul, m
 
 
 @pytest.mark.long("review")
-def test_a_signer_has_to_choose_what_becomes_of_their_comment(review, cora):
+def test_a_signer_has_to_choose_what_becomes_of_their_comment(review, cora, ann):
     comment(review, cora)
     browser, url = sign_in(cora), f"{REVIEW}sign/consumer_lead/"
     fields = form(browser.get(url)) | {"password": "cora"}
@@ -150,6 +150,7 @@ def test_a_signer_has_to_choose_what_becomes_of_their_comment(review, cora):
     assert not review.sign_offs.exists()
     browser.post(url, fields | {"resolve_own": "off"})
     assert review.sign_offs.exists() and not Thread.objects.get().is_resolved
+    threads.reply(Thread.objects.get(), text="Because.", by=ann)
     assert list_actions(cora) == ["Resolve"]
 
 
