@@ -65,7 +65,9 @@ def test_page_is_self_contained_and_shows_the_content_hash() -> None:
 @example(documents.parse({"notes": [{"text": "> *a* ~~b~~ <b>c <script>\n\n---\n![x](y)"}]}))
 def test_record_content_is_escaped(record: DesignRecord) -> None:
     document = documents.dump(record)
-    page_without_notes = PageParser(write_html(documents.parse(document | {"notes": []}), COVER))
+    html = write_html(documents.parse(document | {"notes": []}), COVER)
+    # The exporter itself puts the place of an answer in italics.
+    page_without_notes = PageParser(re.sub(r"<td><em>([^<]*)</em> \(<code>", r"<td>\1 (<code>", html))
     assert set(page_without_notes.tags) <= set(TAGS.split())
     page = PageParser(write_html(documents.parse(document), COVER))
     assert set(page.tags) <= {*TAGS.split(), *NOTE_TAGS.split()}

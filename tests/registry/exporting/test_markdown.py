@@ -177,7 +177,9 @@ def test_text_cannot_become_markup() -> None:
 @given(records())
 def test_rendered_markdown_shows_user_text_unchanged(record: DesignRecord) -> None:
     normalized = documents.parse(documents.dump(record) | {"notes": []})
-    rendered = "".join(render_text(write_markdown(normalized, COVER).removesuffix(f"{EXPORT_MARK}\n")).split())
+    markdown = write_markdown(normalized, COVER).removesuffix(f"{EXPORT_MARK}\n")
+    # The exporter itself puts the place of an answer in italics, with its pointer as code.
+    rendered = "".join(render_text(re.sub(r"(?m)^\| \*(.+?)\* \(`[^`]+`\) \|", r"| \1 |", markdown)).split())
     sections = {"overview", "parties", "topology", "events", "topics", "ordering", "saga", "testing"}
     texts = [leaf for section in sections for leaf in list_texts(documents.dump(normalized).get(section, {}))]
     choices = re.compile("[a-z_]+")
