@@ -51,13 +51,13 @@ def test_keyboard_moves_between_changes(
     open_as(page, live_server.url, ann)
     page.goto(f"{live_server.url}{BASE}/diff/")
     current_change = page.locator(".doc-block.is-at")
-    for name in ("twice", "payments-api", "Stop calling", "integer"):
+    for name in ("twice", "payments-api", "integer", "Stop calling"):
         page.keyboard.press("n")
         expect(current_change).to_contain_text(name)
         expect(current_change).to_be_focused()
         expect(current_change).to_be_in_viewport()
     page.keyboard.press("p")
-    expect(current_change).to_contain_text("Stop calling")
+    expect(current_change).to_contain_text("integer")
     page.get_by_role("link", name="2 Topology: unchanged").click()
     expect(page.get_by_role("group", name="Topology diagram")).to_be_visible()
 
