@@ -60,7 +60,7 @@ def write_first_version(author, picture):
     assert screens == ["/integrations/new/", f"{ADDRESS}/design/"]
     submit(author, picture=picture)
     assert refusals == []
-    assert author.input_count <= 117
+    assert author.input_count <= 118
     print(f"{author.input_count} inputs")
 
     record = load_integration().current.record

@@ -11,6 +11,7 @@ from registry.support.errors import NotAllowed
 from tests import states
 from tests.api.conftest import make_token_client
 from tests.console.browsing import form, sign_in, text
+from tests.console.document.blocks import parse
 from tests.inventory.sheet import import_sheet
 
 pytestmark = pytest.mark.quick
@@ -38,7 +39,8 @@ def test_a_tick_is_logged_and_is_no_edit_of_the_draft(draft, ann):
         fields = form(page)
         if not is_running:
             del fields["is_running"]
-        assert ("Runs, unsigned" in text(browser.post(page.request["PATH_INFO"], fields, follow=True))) == is_running
+        listed = parse(browser.post(page.request["PATH_INFO"], fields, follow=True).content)
+        assert ("Runs, unsigned" in listed.select_one("tbody").text) == is_running
     logged = [event.details["after"] for event in Event.objects.filter(kind="integration.running_set").order_by("pk")]
     assert logged == [{"is_running": True}, {"is_running": False}]
     integration = Integration.objects.get()

@@ -80,7 +80,7 @@ def test_frames_name_their_sender(browser: Client, write: Any) -> None:
     write({"protocol": "websocket", "consumer": "web-shop", "definition": {"frames": frames}})
     page_text = read(browser)
     assert re.search(
-        "Frame moved Sent by: Provider .*Frame watch Sent by: Consumer .*Frame odd Sent by: .consumer or provider",
+        "Frame moved Sent by: Provider .*Frame watch Sent by: Consumer .*Frame odd Sent by: consumer or provider",
         page_text,
     )
     assert "id required integer At least 3" in page_text
