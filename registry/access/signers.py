@@ -124,10 +124,10 @@ class Candidates:
 
     def get_signer(self, person_id: int, review: Review) -> permissions.Signer:
         person = self.people[person_id]
-        held = [delegation for delegation in self.delegations if delegation.delegate_id == person_id]
+        received_delegations = [delegation for delegation in self.delegations if delegation.delegate_id == person_id]
         return permissions.Signer(
             person,
-            [delegation for delegation in held if delegation.holder_id in self.people],
+            [delegation for delegation in received_delegations if delegation.holder_id in self.people],
             self.members,
             is_auditor=False,
             is_approver=vars(person)["is_approver"],

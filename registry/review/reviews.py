@@ -165,10 +165,10 @@ def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     _require_open(locked_review)
     permissions.require_withdrawer(by, locked_review)
     pending.send(revision, by=by)
-    asked = signers.find_first_roles(locked_review)
+    asked_signers = signers.find_first_roles(locked_review)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
-    review_notices.notify_review_withdrawn(locked_review, asked)
+    review_notices.notify_review_withdrawn(locked_review, asked_signers)
     grouping.announce_end(grouping.find_change_set_id(locked_review))
     return locked_review
 
@@ -182,7 +182,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_review_editor(by, locked_review)
-    asked = signers.find_first_roles(locked_review)
+    asked_signers = signers.find_first_roles(locked_review)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
     grouping.announce_end(grouping.find_change_set_id(locked_review))
@@ -201,7 +201,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
             due_on=due_dates.find_kept_day(locked_review),
         )
     except Invalid:
-        review_notices.notify_review_withdrawn(locked_review, asked)
+        review_notices.notify_review_withdrawn(locked_review, asked_signers)
         return None
 
 

@@ -58,8 +58,8 @@ def _save_teams(invitee: Invitee, by: Person) -> None:
         if not Team.objects.filter(slug=slug).exists():
             entries.save_team(slug=slug, name=name, is_platform=slug == invitee.platform_team, by=by)
     if team := Team.objects.filter(slug=invitee.platform_team, is_platform=False).first():
-        kept = {name: getattr(team, name) for name in ("slug", "name", "contact", "is_privacy", "is_security")}
-        entries.save_team(**kept, is_platform=True, by=by)
+        team_fields = {name: getattr(team, name) for name in ("slug", "name", "contact", "is_privacy", "is_security")}
+        entries.save_team(**team_fields, is_platform=True, by=by)
 
 
 def _invite(invitee: Invitee, by: Person) -> Person | None:

@@ -69,8 +69,8 @@ def _format_number(number: Decimal, sections: list[list[str]]) -> str:
         return "".join(texts)
     pattern = parts[places[-1]]
     thousands = len(pattern) - len(pattern.rstrip(","))
-    shown = abs(number).scaleb(2 * ("%" in parts) - 3 * thousands).normalize()
-    whole, _, decimals = f"{shown:f}".partition(".")
+    scaled_number = abs(number).scaleb(2 * ("%" in parts) - 3 * thousands).normalize()
+    whole, _, decimals = f"{scaled_number:f}".partition(".")
     # Zeros tell version 1.10 from 1.1. Before a unit they only add doubt: 2.500 s may be 2500 s.
     if re.fullmatch(r"0+\.0+", parts[-1]):
         decimals = decimals.ljust(len(pattern.partition(".")[2]), "0")
